@@ -26,12 +26,8 @@ export function describeBackend(draft: BackendDraft, { name }: Backend): readonl
   return [
     `It starts \`${start.command}\`${folder === '.' ? '' : ` in ${folder}`}, ${source}.`,
     ...workers.map((command) => `Worker: \`${command}\`.`),
-    ...(sqlite
-      ? [`It keeps its data in SQLite${nodes === 1 ? ', so it gets one instance. If production runs several, raise `nodes`' : ''}.`]
-      : []),
-    ...(databases.length === 0 && !sqlite
-      ? ["No database was found. Name the servers that it uses, as in `databases: ['postgres']`."]
-      : []),
+    ...(sqlite && nodes === 1 ? ['It keeps its data in SQLite, so it gets one instance. If production runs several, raise `nodes`.'] : []),
+    ...(databases.length === 0 && !sqlite ? ["No database was found. Name its servers, as in `databases: ['postgres']`."] : []),
     ...describeSettings(draft),
   ].map(printable);
 }

@@ -38,19 +38,18 @@ it('for `next start` init writes a definition for real processes, and asks for t
   expect(printed).toMatch(/output: 'standalone'.*is for `npx lightcone check`.*Nothing was run.*Run `npx next build` first/s);
 });
 
-const SQLITE_DJANGO = [
-  ['manage.py', "import django; open('db.sqlite3', 'w')"],
-  ['settings.py', "DATABASES = {'default': {'ENGINE': 'django.db.backends.sqlite3'}}"],
-] as const;
-
 it.each([
   [{ dependencies: { pg: '8' } }, [], 'package.json has no start script: name the file'],
   [null, ['Cargo.toml'], 'no start command was found in this folder: give the command'],
-  [null, SQLITE_DJANGO, /keeps its data in SQLite.*nothing was run.*DATABASE_URL/],
+  [
+    null,
+    [['pom.xml', 'spring-boot com.h2database'], 'src/main/App.java'] as const,
+    /in an embedded database.*nothing was run.*DATABASE_URL/,
+  ],
 ])('init says what %j with %j lacks, and writes no example', async (manifest, files, text) => {
   enterProject(manifest, files);
   await expect(init()).rejects.toThrow(text);
-  expect([existsSync('lightcone'), existsSync('db.sqlite3')]).toEqual([false, false]);
+  expect(existsSync('lightcone')).toBe(false);
 });
 
 it('in a repository whose backend is in a subfolder, init names that folder and writes no example', async () => {

@@ -30,7 +30,7 @@ import { PROGRAM } from '../shell/help.ts';
 import type { Io } from '../shell/verb.ts';
 import { addStubs, removeRedis } from './definition-edits.ts';
 import { type MadeCopy, PRIVATE_FOLDER } from './from.ts';
-import { isUntracked } from './own-data.ts';
+import { isUntracked } from './sqlite-notices.ts';
 
 export interface NewDefinition {
   /** Why its services do not start. The project's tests may run all the same. */

@@ -21,6 +21,7 @@ import { concludeRecording, print, programOf, type RecordJob, saveRecording } fr
 import { LiveLog } from './live-log.ts';
 import type { NewDefinition } from './new-definition.ts';
 import { Replays } from './replays.ts';
+import { printSqliteNotices } from './sqlite-notices.ts';
 import { describeWithheld, printPrivateContent, printSecretTraces, tryCredentials } from './try-credentials.ts';
 
 /** Saving takes at most this share of the time. */
@@ -142,7 +143,7 @@ function portsOf(job: RecordJob): Parameters<typeof recordRequests>[1]['ports'] 
 export async function recordAtProxy(job: RecordJob, written: NewDefinition | null, record = recordRequests): Promise<number | null> {
   const { args, io } = job;
   const program = { ...job.program, anyHost: written === null ? undefined : answerEmptily };
-  const [log, announced] = [new LiveLog(job), new Set<string>()];
+  const [log, announced, sqliteFiles] = [new LiveLog(job), new Set<string>(), [] as string[]];
   const earlier = job.earlier.length === 0 ? null : { entries: job.earlier, program: programOf(job, job.earlier) };
   let exit: number | null = null;
   let untried: Provisional | undefined;
@@ -153,6 +154,7 @@ export async function recordAtProxy(job: RecordJob, written: NewDefinition | nul
     earlier,
     onStep: (text) => io.progress(oneLine(text)),
     onNotice: (text) => io.err(oneLine(text)),
+    onSqlite: (path) => sqliteFiles.push(path),
     onClientFiles: (files) => job.undelivered.push(...deliverCommandOutput(files, args, io)),
     onReady(url, failures) {
       log.url = url;
@@ -177,6 +179,7 @@ export async function recordAtProxy(job: RecordJob, written: NewDefinition | nul
       if (recorded.entries.length === 0 && !log.hasLeftOut && !recorded.hasFailed && args.has('run') && !io.signal.aborted) return;
       exit = exitCodes.unknown;
       const addition = reviewSession(job, log, recorded, written);
+      printSqliteNotices(job, sqliteFiles);
       if (addition !== null) untried = { addition, recorded, saved: saveProvisionally(job, addition, recorded, announced, true) };
     },
     async conclude(replay) {

@@ -5,7 +5,7 @@ import { pathToFileURL } from 'node:url';
 import { LightconeError } from '../../../base/core/index.ts';
 import { envFilesAround, publicNamesOf, type Redactor, redactError } from '../../../services/definition/index.ts';
 import { checkOnly, checkOperationCount, describeProgress } from '../../../services/findings/index.ts';
-import { realProgramOf, type TranslatedProgram } from '../../../services/project-reader/index.ts';
+import { describeProductionEngine, realProgramOf, type TranslatedProgram } from '../../../services/project-reader/index.ts';
 import { type RealFinding, type RealResult, searchProcesses, whyNoFence } from '../../../services/real-runner/index.ts';
 import { oneLine } from '../../../verdicts/report/index.ts';
 import { announceEndOfRounds } from '../../findings/end-of-rounds.ts';
@@ -86,12 +86,13 @@ function beginCheck(file: string, program: TranslatedProgram, args: Arguments, i
   const [startMs, printed] = [io.nowMs(), new PrintedFindings()];
   const isNarrowed = ['only', 'faults', 'nodes'].some((option) => args.has(option));
   const circumstances = { keepGoing, only: args.text('only'), notTested: [...program.notTested, ...notTested], generalLimits, isNarrowed };
-  return (result: RealResult | undefined, error?: string): FinishedCheck => {
+  return (result: RealResult | undefined, usesSqlite: boolean, error?: string): FinishedCheck => {
+    const limits = [...(usesSqlite ? describeProductionEngine(program) : []), ...circumstances.notTested];
     const labels = (result?.servers ?? []).map((label, i) => [program.databases[i]?.kind ?? 'sqlite', label]);
     const engines = labels.length === 0 ? undefined : Object.fromEntries(labels);
     const seconds = (io.nowMs() - startMs) / 1000;
     const isInterrupted = io.signal.aborted;
-    const judged = judgeResult(program, result, { ...circumstances, isInterrupted, error });
+    const judged = judgeResult(program, result, { ...circumstances, notTested: limits, isInterrupted, error });
     return { file, name, judged, printed, engines, unreplaced, isInterrupted, seconds, args, redact };
   };
 }
@@ -103,21 +104,22 @@ async function search(file: string, program: TranslatedProgram, args: Arguments,
   announce(program, args, io);
 
   const checkOf = beginCheck(file, program, args, io, redact);
-  const reportOf = (result: RealResult | undefined, error?: string): PendingReport => renderReport(checkOf(result, error), io);
+  const reportOf = (result: RealResult | undefined, error?: string): PendingReport => renderReport(checkOf(result, usesSqlite, error), io);
   const endMs = limitCommand(io, limitMs);
   const { searchesOn, triesRemedies } = shareTime(args, io, limitMs, () => endMs);
   const noteRounds = announceEndOfRounds(args, io);
+  let usesSqlite = false;
   let sofar: RealResult | undefined;
   let listed: readonly RealFinding[] = [];
-  const timeout = new AbortController();
+  const stop = new AbortController();
   const timer = setLimitTimer(endMs - io.nowMs(), () => {
     // The servers may take too long to stop.
     io.handOver?.(reportOf(sofar));
-    timeout.abort(new Error('the time limit was reached'));
+    stop.abort(new Error('the time limit was reached'));
   });
   const onFinding = (_: RealFinding, result: RealResult): void => {
     sofar = { ...result, left: ['the rest of the search, which was cut off'] };
-    const check = checkOf(sofar);
+    const check = checkOf(sofar, usesSqlite);
     listed = check.judged.findings;
     reportSoFar(check, io);
   };
@@ -128,8 +130,12 @@ async function search(file: string, program: TranslatedProgram, args: Arguments,
     only,
     quick: args.has('quick'),
     strict: args.has('strict'),
-    signal: AbortSignal.any([io.interruption, timeout.signal]),
-    parallel: parallelAsked(file, args, io),
+    signal: AbortSignal.any([io.interruption, stop.signal]),
+    parallel: parallelAsked(file, args, io, program.forSqlite === undefined),
+    onSqlite() {
+      usesSqlite = true;
+      if (program.forSqlite) stop.abort(new Error('the search begins again'));
+    },
     onStep: (text) => io.progress(oneLine(text)),
     onNotice: (text) => io.err(oneLine(text)),
     onProgress(coverage) {
@@ -142,10 +148,14 @@ async function search(file: string, program: TranslatedProgram, args: Arguments,
   })
     .finally(() => clearTimeout(timer))
     .then(reportOf, (error: unknown) => {
-      if (io.signal.aborted || timeout.signal.aborted) return reportOf(sofar);
+      if (io.signal.aborted || stop.signal.aborted) return reportOf(sofar);
       if (listed.length === 0) throw error;
       return reportOf(sofar, messageOf(error));
     });
+  if (usesSqlite && program.forSqlite) {
+    io.err('The service uses SQLite, so the search begins again with one instance. If production runs several, set `nodes`.');
+    return search(file, program.forSqlite(), args, io, redact);
+  }
   io.handOver?.(report);
   return io.handOver === undefined ? deliverReport(report, io) : report.exit;
 }

@@ -8,9 +8,10 @@ import type { SessionThreadData } from './session-thread.ts';
 
 const SCRIPT = new URL(`./session-thread${import.meta.url.endsWith('.ts') ? '.ts' : '.js'}`, import.meta.url);
 
-export function parallelAsked(file: string, args: Arguments, io: Io): ParallelOptions {
+/** `isSizedForSqlite`: the program has the instances that it would get on SQLite. */
+export function parallelAsked(file: string, args: Arguments, io: Io, isSizedForSqlite: boolean): ParallelOptions {
   const workers = args.integer('parallel');
-  const data: SessionThreadData = { file, nodes: args.integer('nodes') };
+  const data: SessionThreadData = { file, nodes: args.integer('nodes'), usesSqlite: isSizedForSqlite };
   return {
     workers,
     thread: { script: SCRIPT, data },

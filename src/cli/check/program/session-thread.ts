@@ -9,8 +9,9 @@ import { defaultExportOf } from '../../shell/user-module.ts';
 export interface SessionThreadData {
   readonly file: string;
   readonly nodes: number | undefined;
+  readonly usesSqlite: boolean;
 }
 
-const { file, nodes } = workerData as SessionThreadData;
+const { file, ...options } = workerData as SessionThreadData;
 installFileRedirection();
-await serveSession(realProgramOf(await defaultExportOf(file), file, pathToFileURL(resolve(file)), { nodes, isFenced: true }));
+await serveSession(realProgramOf(await defaultExportOf(file), file, pathToFileURL(resolve(file)), options));

@@ -189,6 +189,42 @@ it.each<[string, Files, boolean]>([
   expect(read(files).embedded).toMatchObject({ isCertain });
 });
 
+const OWN_FILE = { 'db.sqlite3': 'SQLite format 3\0'.padEnd(8192) };
+const RAILS_ON_SQLITE = {
+  ...rails('development:\n  adapter: sqlite3'),
+  Gemfile: "gem 'pg'",
+  'db/schema.rb': '',
+  'db/seeds.rb': 'User.create!',
+};
+const PHP_ON_SQLITE = { 'index.php': "<?php new PDO('sqlite:data/shop.db');", 'schema.sql': 'CREATE TABLE items (id);' };
+const READS_URL = {
+  ...django("DATABASES = {'default': dj_database_url.config(default='sqlite:///db.sqlite3')}"),
+  'requirements.txt': 'psycopg',
+};
+
+it.each<[string, Files, object]>([
+  ['Django', { ...django(SQLITE), 'requirements.txt': 'psycopg' }, {}],
+  ['Django that reads a URL and has a file', { ...READS_URL, ...OWN_FILE }, {}],
+  ['Rails without a file', RAILS_ON_SQLITE, { migrate: 'ruby bin/rails db:schema:load', seeds: 'ruby bin/rails db:seed' }],
+  ['Rails with a file', { ...RAILS_ON_SQLITE, ...OWN_FILE }, { migrate: 'ruby bin/rails db:migrate', seeds: null }],
+  ['PHP without a file', PHP_ON_SQLITE, { migrate: expect.stringContaining('data/shop.db < schema.sql') }],
+  ['PHP with a file', { ...PHP_ON_SQLITE, ...OWN_FILE }, { migrate: null }],
+  ['Spring Boot', { ...spring('sqlite-jdbc postgresql'), 'src/main/resources/application.properties': 'url=jdbc:sqlite:shop.db' }, {}],
+  [
+    'a command with workers',
+    { ...django(SQLITE), '.venv/bin/python': '', Procfile: 'web: python -m uvicorn shop:app --workers 3' },
+    { nodes: 2 },
+  ],
+])('on SQLite, %s gets no server, and the instances and steps that suit it', (_, files, expected) => {
+  const draft = read(files);
+  expect(draft).toMatchObject({ databases: [], nodes: 1, ...expected });
+  expect(JSON.stringify(draft.env)).not.toContain('postgres');
+});
+
+it('Django that reads a URL and has no SQLite file gets the server of its driver', () => {
+  expect(read(READS_URL)).toMatchObject({ databases: ['postgres'], nodes: 2 });
+});
+
 it('a variable that switches Django from SQLite to a server is set', () => {
   const draft = read(django(`${SQLITE}if os.getenv("DB") == "postgres": use('django.db.backends.postgresql')`));
   expect(draft).toMatchObject({ env: { DB: 'postgres' }, databases: ['postgres'], embedded: undefined });

@@ -5,6 +5,7 @@ import { pathToFileURL } from 'node:url';
 import { afterAll, afterEach, describe, expect, it, vi } from 'vitest';
 import { checkedOperations } from '../../definition/index.ts';
 import type { Launch, Place } from '../../real-runner/index.ts';
+import { describeProductionEngine } from './production-engine.ts';
 import { type RealProgramOptions, realProgramOf } from './real-program.ts';
 
 const root = realpathSync(mkdtempSync(join(tmpdir(), 'lightcone-real-program-')));
@@ -158,5 +159,32 @@ describe('the environment of a real process', () => {
       'database.yml:2 names db.example:5435',
       'database.yml:4 names /opt/sockets',
     ]);
+  });
+});
+
+describe('a program on SQLite', () => {
+  it('gets one instance, unless it has `nodes` or a server for its data', () => {
+    const onSqlite = (fields: object) => translate({ command: 'serve', ...fields }).forSqlite?.().services[0]?.instances;
+    expect([{}, { databases: ['redis'] }, { nodes: 2 }, { databases: ['mysql'] }].map(onSqlite)).toEqual([
+      ['n1'],
+      ['n1'],
+      undefined,
+      undefined,
+    ]);
+  });
+
+  it.each([
+    ['config/database.yml', 'development:\n  adapter: sqlite3\nproduction:\n\n  adapter: mysql2', 'MySQL'],
+    ['config/database.yml', 'production:\n  adapter: sqlite3\n  # adapter: mysql2\nlegacy:\n  adapter: mysql2', undefined],
+    ['shop/settings/production.py', "{'ENGINE': 'django.db.backends.mysql'}", 'MySQL'],
+    ['shop/settings.py', 'dj_database_url.config()', 'PostgreSQL'],
+    ['shop/settings.py', "{'ENGINE': 'django.db.backends.sqlite3'}", undefined],
+    ['.env.production', 'DB_CONNECTION=pgsql', 'PostgreSQL'],
+    ['compose.yml', 'services:\n  db:\n    image: mariadb:11', 'MySQL'],
+    ['knexfile.js', "  production: {\n    client: 'pg',\n  }", 'PostgreSQL'],
+    ['config/database.php', "'mysql' => ['driver' => 'mysql', 'url' => env('DATABASE_URL')]", undefined],
+  ])('whose %s has %j names %s for production', (path, text, engine) => {
+    const [line] = describeProductionEngine(translate({ command: 'serve' }, { [path]: text, 'requirements.txt': 'psycopg' }));
+    expect(line?.split(',')[0]).toBe(engine);
   });
 });

@@ -58,6 +58,8 @@ export interface TranslatedProgram extends RealProgram {
   readonly notTested: readonly string[];
   /** The workers that get a second instance once a recording has seen them take jobs from a queue. */
   readonly scalableWorkers: readonly string[];
+  /** Present if it would have fewer instances on SQLite. */
+  readonly forSqlite: (() => TranslatedProgram) | undefined;
   /** The settings that may lead to a real server. Empty within the fence. */
   readonly unreplaced: readonly string[];
   /** The files whose secrets no output may show. */
@@ -254,10 +256,12 @@ export function realProgramOf(definition: unknown, source: string, base: URL, op
   checkRunnable(given, program, isFenced, source);
   const { databases, setupSteps, checkedHosts = [], checkedCopy: copy } = program;
   const services = servicesOf(program, given);
-  if (options.usesSqlite && !hasMainDatabase(databases)) for (const service of services) service.nodes ??= 1;
+  const unsized = hasMainDatabase(databases) || options.nodes ? [] : services.filter(({ nodes }) => nodes === undefined);
   const scalable = isFenced ? services.filter(isScalable) : [];
   for (const worker of scalable) if (program.recording?.queueConsumers?.includes(worker.name)) worker.nodes = DEFAULT_INSTANCES;
+  if (options.usesSqlite) for (const service of unsized) service.nodes = 1;
   const instances = planInstances(services, options, source);
+  const shrinks = unsized.some((service) => instances.namesOf(service).length > 1);
 
   const setupFolders = (setupSteps?.steps ?? []).flatMap((step) => (step.kind === 'command' ? (step.cwd ?? []) : []));
   const folders = [...services.map(({ start }) => start.cwd), ...setupFolders];
@@ -271,8 +275,7 @@ export function realProgramOf(definition: unknown, source: string, base: URL, op
   ];
   const inherited = inheritedVariables(process.env);
   const settings = readOwnSettings(folders, envFiles, inherited);
-  const { loaded } = settings;
-  const defined = services.map((service) => staticVariablesOf(program, service));
+  const [{ loaded }, defined] = [settings, services.map((service) => staticVariablesOf(program, service))];
   const variables: Variables = Object.assign({}, inherited, ...defined);
   const addresses = [...defined.flatMap(findAddresses), ...settings.addresses];
   const sqliteFiles = isFenced ? [] : findSqliteFiles(folders, { ...loaded, ...variables });
@@ -301,6 +304,7 @@ export function realProgramOf(definition: unknown, source: string, base: URL, op
     setup: [...loadStepsOf(servers, copy), ...setupOf(program, services[0] as Service, launchOf, source)],
     faults: given.faults,
     notTested: [...simulatedOnly(program), ...instances.notTested, ...replicas],
+    forSqlite: shrinks ? () => realProgramOf(definition, source, base, { ...options, usesSqlite: true }) : undefined,
     scalableWorkers: scalable.map(({ name }) => name),
     unreplaced: isFenced
       ? []

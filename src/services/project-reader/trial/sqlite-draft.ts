@@ -26,15 +26,14 @@ export function onSqlite(draft: BackendDraft, backend: Backend, file: string | u
   const { postgres: _postgres, mysql: _mysql, ...servers } = draft.servers;
   const { DATABASE_URL: _url, ...env } = draft.env;
   // Lightcone's own DATA_DIR is empty.
-  if (own && backend.source.possible.has('DATA_DIR'))
-    env.DATA_DIR = draft.fileVariables.DATA_DIR ?? (posix.relative(draft.folder, posix.dirname(own)) || '.');
+  const dataFolder = own && (draft.fileVariables.DATA_DIR ?? posix.dirname(posix.relative(draft.folder, own)));
   const schemas = sqliteSchemasOf(backend, file);
   return {
     ...draft,
     sqlite: { file },
     databases: draft.databases.filter((kind) => !isSql(kind)),
     servers,
-    env,
+    env: { ...env, ...(dataFolder && backend.source.possible.has('DATA_DIR') && { DATA_DIR: dataFolder }) },
     nodes: draft.start.hasWorkers ? draft.nodes : 1,
     singleWorkers: draft.workers,
     initScripts: [],

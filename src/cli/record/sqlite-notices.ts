@@ -1,0 +1,16 @@
+/** What a user has to know about a recording on SQLite. */
+import { spawnSync } from 'node:child_process';
+import { relative } from 'node:path';
+import { describeProductionEngine, isSqliteFile } from '../../services/project-reader/index.ts';
+import { PRIVATE_FOLDER } from './from.ts';
+import { print, type RecordJob } from './job.ts';
+
+const OWN_DATA = `So the recording may hold your login and personal data, does not replay in CI, and belongs in ${PRIVATE_FOLDER}. For CI, record in a fresh checkout, with made-up accounts.`;
+
+export const isUntracked = (path: string): boolean => spawnSync('git', ['ls-files', '--error-unmatch', '--', path]).status !== 0;
+
+export function printSqliteNotices(job: RecordJob, opened: readonly string[]): void {
+  const own = opened.find((path) => isSqliteFile(path) && isUntracked(path));
+  if (own) print(job, `The service ran on a private copy of ${relative('.', own)}, which git does not track. ${OWN_DATA}`);
+  if (opened.length > 0) for (const line of describeProductionEngine(job.program)) print(job, `Not tested: ${line}.`);
+}
