@@ -2,6 +2,7 @@
 import { copyFileSync, existsSync, mkdirSync, realpathSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { basename, dirname, join, relative, resolve } from 'node:path';
 import { entriesOf, statOf } from '../../base/node/optional-files.ts';
+import { isSqliteFile } from '../../services/project-reader/index.ts';
 import type { WrittenFile } from '../../services/real-runner/index.ts';
 import { oneLine } from '../../verdicts/report/index.ts';
 import { type Arguments, usageError } from '../shell/arguments.ts';
@@ -60,7 +61,7 @@ function selectOutput(files: readonly WrittenFile[], command: string, io: Io): r
   const large = wanted.filter(({ source }) => (statOf(source)?.size ?? 0) > LARGEST_UNASKED_BYTES);
   for (const { path } of large)
     io.out(oneLine(`${relative('.', path)} is too large for ${OUTPUT_FOLDER}. --keep writes it to its own place.`));
-  return wanted.filter((file) => !large.includes(file));
+  return wanted.filter((file) => !large.includes(file) && !isSqliteFile(file.source.replace(/-(wal|shm)$/, '')));
 }
 
 /** Returns the files of `--keep` that could not be written. It throws nothing, because the recording has yet to be saved. */

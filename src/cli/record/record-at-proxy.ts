@@ -143,7 +143,7 @@ function portsOf(job: RecordJob): Parameters<typeof recordRequests>[1]['ports'] 
 export async function recordAtProxy(job: RecordJob, written: NewDefinition | null, record = recordRequests): Promise<number | null> {
   const { args, io } = job;
   const program = { ...job.program, anyHost: written === null ? undefined : answerEmptily };
-  const [log, announced, sqliteFiles] = [new LiveLog(job), new Set<string>(), [] as string[]];
+  const [log, announced] = [new LiveLog(job), new Set<string>()];
   const earlier = job.earlier.length === 0 ? null : { entries: job.earlier, program: programOf(job, job.earlier) };
   let exit: number | null = null;
   let untried: Provisional | undefined;
@@ -154,7 +154,6 @@ export async function recordAtProxy(job: RecordJob, written: NewDefinition | nul
     earlier,
     onStep: (text) => io.progress(oneLine(text)),
     onNotice: (text) => io.err(oneLine(text)),
-    onSqlite: (path) => sqliteFiles.push(path),
     onClientFiles: (files) => job.undelivered.push(...deliverCommandOutput(files, args, io)),
     onReady(url, failures) {
       log.url = url;
@@ -179,7 +178,7 @@ export async function recordAtProxy(job: RecordJob, written: NewDefinition | nul
       if (recorded.entries.length === 0 && !log.hasLeftOut && !recorded.hasFailed && args.has('run') && !io.signal.aborted) return;
       exit = exitCodes.unknown;
       const addition = reviewSession(job, log, recorded, written);
-      printSqliteNotices(job, sqliteFiles);
+      if (addition !== null) printSqliteNotices(job);
       if (addition !== null) untried = { addition, recorded, saved: saveProvisionally(job, addition, recorded, announced, true) };
     },
     async conclude(replay) {

@@ -1,7 +1,6 @@
 /** What a user has to know about a recording on SQLite. */
 import { spawnSync } from 'node:child_process';
-import { relative } from 'node:path';
-import { describeProductionEngine, isSqliteFile } from '../../services/project-reader/index.ts';
+import { describeProductionEngine, findOwnSqliteFiles } from '../../services/project-reader/index.ts';
 import { PRIVATE_FOLDER } from './from.ts';
 import { print, type RecordJob } from './job.ts';
 
@@ -9,8 +8,9 @@ const OWN_DATA = `So the recording may hold your login and personal data, does n
 
 export const isUntracked = (path: string): boolean => spawnSync('git', ['ls-files', '--error-unmatch', '--', path]).status !== 0;
 
-export function printSqliteNotices(job: RecordJob, opened: readonly string[]): void {
-  const own = opened.find((path) => isSqliteFile(path) && isUntracked(path));
-  if (own) print(job, `The service ran on a private copy of ${relative('.', own)}, which git does not track. ${OWN_DATA}`);
-  if (opened.length > 0) for (const line of describeProductionEngine(job.program)) print(job, `Not tested: ${line}.`);
+export function printSqliteNotices(job: RecordJob): void {
+  if (job.program.databases.some(({ kind }) => kind !== 'redis')) return;
+  const own = findOwnSqliteFiles(['.'], job.program.givenVariables()).find(isUntracked);
+  if (own) print(job, `The service ran on a private copy of ${own}, which git does not track. ${OWN_DATA}`);
+  for (const line of describeProductionEngine(job.program)) print(job, `Not tested: ${line}.`);
 }

@@ -6,7 +6,7 @@ export { findUnreadable } from './files.ts';
 export { type Project, readProject } from './project.ts';
 export { describeProductionEngine } from './real/production-engine.ts';
 export { realProgramOf, type TranslatedProgram } from './real/real-program.ts';
-export { isSqliteFile } from './real/sqlite-files.ts';
+export { findOwnSqliteFiles, isSqliteFile } from './real/sqlite-files.ts';
 export { type CopiedService, copyService } from './running/copy-service.ts';
 export { type RunningService, readRunningService } from './running/running-service.ts';
 export type { TypedCommand } from './running/typed-command.ts';

@@ -20,8 +20,6 @@ export interface RunOptions {
   onStep?(text: string): void;
   /** Gets a sentence that the user should see at once, such as that a folder is read-only. */
   onNotice?(text: string): void;
-  /** Gets each SQLite file that a service opens for writing. */
-  onSqlite?(path: string): void;
   /** For a trial: gets an error that a command has printed, while that command still runs. */
   onStartError?(line: string): void;
   /** For a recording in the fence: gets the files that were written while the `client` ran. */

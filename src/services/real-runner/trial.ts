@@ -47,7 +47,8 @@ async function runTrial<T>(session: Session, finish: () => T | Promise<T>, watch
     facts: watcher && {
       ...visited,
       connected: [...new Set([...deployment.usedDatabases, ...deployment.databasesOfSetup])],
-      hasServiceConnected: !deployment.isSettingUp && deployment.usedDatabases.size > 0,
+      sqliteFiles: deployment.sqlite.paths,
+      hasServiceConnected: !deployment.isSettingUp && deployment.usedDatabases.size + deployment.sqlite.paths.length > 0,
       refusals: await findRefusals(deployment.instances, visited.pageError ?? printed),
     },
   });

@@ -68,6 +68,8 @@ function announce({ name, services, unreplaced, recording }: TranslatedProgram, 
   if (unreplaced.length > 0) io.err(['These settings cannot be replaced:', ...unreplaced.map((line) => `  ${oneLine(line)}`)].join('\n'));
 }
 
+const usesSqlite = (result: RealResult | undefined): boolean => result?.servers.includes('SQLite') === true;
+
 const messageOf = (error: unknown): string => (error instanceof LightconeError ? `${error.code}: ${error.message}` : String(error));
 
 /** Throws LC_USAGE or LC_ENVIRONMENT. */
@@ -86,8 +88,8 @@ function beginCheck(file: string, program: TranslatedProgram, args: Arguments, i
   const [startMs, printed] = [io.nowMs(), new PrintedFindings()];
   const isNarrowed = ['only', 'faults', 'nodes'].some((option) => args.has(option));
   const circumstances = { keepGoing, only: args.text('only'), notTested: [...program.notTested, ...notTested], generalLimits, isNarrowed };
-  return (result: RealResult | undefined, usesSqlite: boolean, error?: string): FinishedCheck => {
-    const limits = [...(usesSqlite ? describeProductionEngine(program) : []), ...circumstances.notTested];
+  return (result: RealResult | undefined, error?: string): FinishedCheck => {
+    const limits = [...(usesSqlite(result) ? describeProductionEngine(program) : []), ...circumstances.notTested];
     const labels = (result?.servers ?? []).map((label, i) => [program.databases[i]?.kind ?? 'sqlite', label]);
     const engines = labels.length === 0 ? undefined : Object.fromEntries(labels);
     const seconds = (io.nowMs() - startMs) / 1000;
@@ -104,11 +106,10 @@ async function search(file: string, program: TranslatedProgram, args: Arguments,
   announce(program, args, io);
 
   const checkOf = beginCheck(file, program, args, io, redact);
-  const reportOf = (result: RealResult | undefined, error?: string): PendingReport => renderReport(checkOf(result, usesSqlite, error), io);
+  const reportOf = (result: RealResult | undefined, error?: string): PendingReport => renderReport(checkOf(result, error), io);
   const endMs = limitCommand(io, limitMs);
   const { searchesOn, triesRemedies } = shareTime(args, io, limitMs, () => endMs);
   const noteRounds = announceEndOfRounds(args, io);
-  let usesSqlite = false;
   let sofar: RealResult | undefined;
   let listed: readonly RealFinding[] = [];
   const stop = new AbortController();
@@ -118,12 +119,14 @@ async function search(file: string, program: TranslatedProgram, args: Arguments,
     stop.abort(new Error('the time limit was reached'));
   });
   const onFinding = (_: RealFinding, result: RealResult): void => {
+    if (program.forSqlite && usesSqlite(result)) return stop.abort(new Error('the finding may need a second instance'));
     sofar = { ...result, left: ['the rest of the search, which was cut off'] };
-    const check = checkOf(sofar, usesSqlite);
+    const check = checkOf(sofar);
     listed = check.judged.findings;
     reportSoFar(check, io);
   };
-  const report = await searchProcesses(program, {
+  const conclude = (result: RealResult) => (usesSqlite(result) && program.forSqlite?.()) || reportOf(result);
+  const next = await searchProcesses(program, {
     isFenced,
     interruptions,
     keepGoing,
@@ -132,10 +135,6 @@ async function search(file: string, program: TranslatedProgram, args: Arguments,
     strict: args.has('strict'),
     signal: AbortSignal.any([io.interruption, stop.signal]),
     parallel: parallelAsked(file, args, io, program.forSqlite === undefined),
-    onSqlite() {
-      usesSqlite = true;
-      if (program.forSqlite) stop.abort(new Error('the search begins again'));
-    },
     onStep: (text) => io.progress(oneLine(text)),
     onNotice: (text) => io.err(oneLine(text)),
     onProgress(coverage) {
@@ -147,15 +146,15 @@ async function search(file: string, program: TranslatedProgram, args: Arguments,
     triesRemedies,
   })
     .finally(() => clearTimeout(timer))
-    .then(reportOf, (error: unknown) => {
+    .then(conclude, (error: unknown) => {
       if (io.signal.aborted || stop.signal.aborted) return reportOf(sofar);
       if (listed.length === 0) throw error;
       return reportOf(sofar, messageOf(error));
     });
-  if (usesSqlite && program.forSqlite) {
+  if ('services' in next) {
     io.err('The service uses SQLite, so the search begins again with one instance. If production runs several, set `nodes`.');
-    return search(file, program.forSqlite(), args, io, redact);
+    return search(file, next, args, io, redact);
   }
-  io.handOver?.(report);
-  return io.handOver === undefined ? deliverReport(report, io) : report.exit;
+  io.handOver?.(next);
+  return io.handOver === undefined ? deliverReport(next, io) : next.exit;
 }

@@ -33,7 +33,7 @@ export function isSqliteFile(path: string): boolean {
 }
 
 /** The real paths of the databases in the repositories of `folders`, and of those whose file or folder a setting names. */
-export function findSqliteFiles(folders: readonly string[], variables: Variables): readonly string[] {
+export function findSqliteFiles(folders: readonly string[], variables: Partial<Variables>): readonly string[] {
   const roots = new Set(folders.map((folder) => foldersUpFrom(resolve(folder)).at(-1) as string));
   const inside = [...roots].flatMap((root) => [...pathsBelow(root)]);
   const pathsIn = (text: string, bases: readonly string[]): readonly string[] =>
@@ -51,7 +51,7 @@ export function findSqliteFiles(folders: readonly string[], variables: Variables
 }
 
 /** The databases that may hold the developer's own data, as paths from the working directory. */
-export const findOwnSqliteFiles = (folders: readonly string[], variables: Variables): readonly string[] =>
+export const findOwnSqliteFiles = (folders: readonly string[], variables: Partial<Variables>): readonly string[] =>
   findSqliteFiles(folders, variables)
     .map((path) => pathFrom('.', path))
     .filter((path) => !/(\b|_)(tests?|testdata|fixtures|vendor|cache)(\b|_)/.test(path) && statOf(path)?.size !== USUAL_PAGE_BYTES);
