@@ -163,6 +163,11 @@ describe('the environment of a real process', () => {
 });
 
 describe('a program on SQLite', () => {
+  it("does not run its setup on the developer's file without the fence", () => {
+    const [fields, files] = [{ command: 'serve', setup: { command: 'reset' } }, { 'shop.db': 'SQLite format 3\0'.padEnd(8192) }];
+    expect(() => translate(fields, files, { isFenced: false })).toThrow(/could empty your SQLite database .*shop.db/);
+  });
+
   it('gets one instance, unless it has `nodes` or a server for its data', () => {
     const onSqlite = (fields: object) => translate({ command: 'serve', ...fields }).forSqlite?.().services[0]?.instances;
     expect([{}, { databases: ['redis'] }, { nodes: 2 }, { databases: ['mysql'] }].map(onSqlite)).toEqual([

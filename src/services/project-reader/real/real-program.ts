@@ -36,7 +36,7 @@ import { nodeCommand } from './node-command.ts';
 import { describeUnguarded, describeUnreplaced, mongodbLogin, readOwnSettings, routesTo } from './own-settings.ts';
 import { describeReplicas } from './replica-addresses.ts';
 import { serverUrlsOf } from './server-urls.ts';
-import { findSqliteFiles } from './sqlite-files.ts';
+import { findOwnSqliteFiles, findSqliteFiles } from './sqlite-files.ts';
 import { usualPortOfService } from './usual-port.ts';
 
 export interface RealProgramOptions {
@@ -236,7 +236,11 @@ function clientsAndStubsOf(program: CheckedOperations, found: readonly Address[]
 }
 
 /** Throws LC_USAGE. */
-function checkRunnable(given: OperationsDefinition, { checkedCopy }: CheckedOperations, isFenced: boolean, source: string): void {
+function checkRunnable(given: OperationsDefinition, program: CheckedOperations, isFenced: boolean, source: string): void {
+  const { checkedCopy, setupSteps, databases } = program;
+  const exposed = !isFenced && databases.length === 0 && setupSteps?.steps.length ? servicesOf(program, given) : [];
+  const [own] = exposed.flatMap(({ start }) => findOwnSqliteFiles([start.cwd], {}));
+  if (own) refuseDefinition(source, `its \`setup\` could empty your SQLite database ${own}: leave --no-fence out, or move that file away`);
   if (given.compare === false)
     refuseDefinition(
       source,
