@@ -7,7 +7,7 @@ import { findOrFillFolder } from './cached-folder.ts';
 
 export const SHARED_LIBRARY = ['-shared', '-fPIC', '-ftls-model=initial-exec', '-ldl', '-pthread'];
 /** The libraries that real processes preload. Each is built from the C file of its name. */
-export const PRELOADS = ['sqlite'] as const;
+export const PRELOADS = ['source-lines', 'sqlite'] as const;
 
 const sourceFolder = (): string => fileURLToPath(new URL('../../../native/', import.meta.url));
 

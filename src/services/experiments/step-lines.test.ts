@@ -6,7 +6,14 @@ import { type SourceFrame, SourcePlaces } from './source-places.ts';
 import { chooseFrames, type TracedStatement } from './step-lines.ts';
 
 const frame = (file: string, line: number, call = ''): SourceFrame => ({ file, line, column: 1, code: call, call });
-const sent = (text: string, ...stack: SourceFrame[]): TracedStatement => ({ text, shape: text, peer: 'pay.example', role: 'data', stack });
+const sent = (text: string, ...stack: SourceFrame[]): TracedStatement => ({
+  text,
+  shape: text,
+  tables: text.split(' ').slice(1, 2),
+  peer: 'pay.example',
+  role: 'data',
+  stack,
+});
 const placesOf = (...statements: TracedStatement[]) => chooseFrames(statements).map((each) => `${each?.file}:${each?.line}`);
 
 describe('the line of a statement', () => {

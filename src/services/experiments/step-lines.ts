@@ -2,8 +2,10 @@
  * Chooses, from the stack of each step, the line that a maintainer would change.
  *
  * 1. A frame through which different callers send different statements is in a shared helper, and is skipped.
- * 2. A helper may have only one caller in a run. So of the next frames, the one that spells out the statement is preferred.
- * 3. A helper spells out BEGIN and COMMIT itself. They get the first frame in a file that has the line of another statement.
+ * 2. A file is a database class or a logging wrapper if other files send statements on unrelated tables through one of its frames.
+ *    Its other frames are skipped too, unless they name the table.
+ * 3. A helper may have only one caller in a run. So of the next frames, the one that spells out the statement is preferred.
+ * 4. A helper spells out BEGIN and COMMIT itself. They get the first frame in a file that has the line of another statement.
  */
 import { groupBy } from '../../base/core/index.ts';
 import type { Aim, Outcome, ServiceStep } from './experiment.ts';
@@ -19,12 +21,15 @@ export interface TracedStep {
 export interface TracedStatement extends Pick<TracedStep, 'stack'>, Pick<ServiceStep, 'text' | 'peer'> {
   /** The same whatever its values are. */
   readonly shape: string;
+  /** The tables, patterns of keys or hosts that it uses. */
+  readonly tables: readonly string[];
   /** `control` touches no data itself, like BEGIN. */
   readonly role: 'data' | 'call' | 'control';
 }
 
 /** One stack, with the statements that were sent from it. */
 interface CallPath {
+  readonly members: readonly TracedStatement[];
   readonly positions: readonly string[];
   readonly statements: readonly string[];
 }
@@ -37,18 +42,37 @@ const positionsOf = (stack: TracedStep['stack']): readonly string[] => stack.map
 const keyOf = ({ signature, occurrence }: Aim): string => `${occurrence} ${signature}`;
 const normalize = (text: string): string => text.toLowerCase().replace(/https?:\/\/|\s+/g, '');
 const hasOwnStatement = (a: CallPath, b: CallPath): boolean => a.statements.some((statement) => !b.statements.includes(statement));
+const forkOf = (a: CallPath, b: CallPath): number => a.positions.findIndex((position, i) => position !== (b.positions[i] ?? position));
 
 /** One call of an ORM may send several statements, but it sends the same ones for each caller. */
 function countHelperFrames(path: CallPath, paths: readonly CallPath[]): number {
-  const forks = paths
-    .filter((other) => hasOwnStatement(path, other) && hasOwnStatement(other, path))
-    .map((other) => path.positions.findIndex((position, i) => position !== (other.positions[i] ?? position)));
+  const forks = paths.filter((other) => hasOwnStatement(path, other) && hasOwnStatement(other, path)).map((other) => forkOf(path, other));
   return Math.max(0, ...forks);
 }
 
 function spellsOut({ call }: SourceFrame, { role, text, peer }: TracedStatement): boolean {
   const statement = normalize(role === 'call' ? `${text} ${text.replace(/^\S+ /, peer)}` : text);
   return (call.replace(/\s+/g, ' ').match(LITERAL) ?? []).some((literal) => statement.includes(normalize(literal)));
+}
+
+const areUnrelated = (a: TracedStatement, b: TracedStatement): boolean => !a.tables.some((table) => b.tables.includes(table));
+
+/** The code may add a prefix to the name, as in `$wpdb->comments` for `wp_comments`. */
+function namesTable({ call }: SourceFrame, { tables }: TracedStatement): boolean {
+  const words = call.toLowerCase().match(/\w{3,}/g) ?? [];
+  return tables.some((table) => words.some((word) => `_${table.toLowerCase().replace(/\W/g, '_')}`.endsWith(`_${word}`)));
+}
+
+/** The files whose frames two callers in other files share, with statements on unrelated tables. */
+function findWrapperFiles(paths: readonly CallPath[]): ReadonlySet<string> {
+  const files = paths.flatMap((path) =>
+    paths.flatMap((other) => {
+      if (!path.members.every((a) => other.members.every((b) => areUnrelated(a, b)))) return [];
+      const [stack, fork] = [path.members[0]?.stack ?? [], Math.max(0, forkOf(path, other))];
+      return stack.slice(0, fork).flatMap(({ file }) => (file === stack[fork]?.file ? [] : file));
+    }),
+  );
+  return new Set(files);
 }
 
 /** One frame for each statement. Undefined if its stack is empty. */
@@ -60,9 +84,12 @@ export function chooseFrames(statements: readonly TracedStatement[]): readonly (
     statements: [...new Set(members.map(({ shape }) => shape))],
   }));
   const frames = new Map<TracedStatement, SourceFrame | undefined>();
+  const wrappers = findWrapperFiles(paths);
   for (const path of paths) {
-    const first = countHelperFrames(path, paths);
+    const helpers = countHelperFrames(path, paths);
     for (const statement of path.members) {
+      const isOwn = (frame: SourceFrame): boolean => !wrappers.has(frame.file) || namesTable(frame, statement);
+      const first = helpers + Math.max(0, statement.stack.slice(helpers).findIndex(isOwn));
       const candidates = statement.stack.slice(first, first + 1 + MOST_HELPER_FRAMES);
       frames.set(statement, candidates.find((frame) => spellsOut(frame, statement)) ?? candidates[0]);
     }
@@ -76,7 +103,7 @@ function statementOf({ step, stack }: TracedStep): TracedStatement {
   const isControl = kind === 'commit' || reads.length + writes.length === 0;
   // A request and a job may send the same statement.
   const shape = idleSignature.slice(idleSignature.indexOf(': '));
-  return { stack, text, peer, shape, role: isControl ? 'control' : kind === 'call' ? kind : 'data' };
+  return { stack, text, peer, shape, tables: [...reads, ...writes], role: isControl ? 'control' : kind === 'call' ? kind : 'data' };
 }
 
 /** `traced` may come from another run of the same experiment. */

@@ -32,6 +32,14 @@ function timelineOf(
     }));
 }
 
+/** Undefined unless a service needs the C library for its lines, and lacks it. Without the fence, any service may need it. */
+function explainMissingLines({ deployment }: Session): string | undefined {
+  const affected = deployment.instances.find(
+    ({ sources, machine }) => sources.libraryProblem !== null && machine.view?.hasLoaded(/\/(lib)?(php|ruby|jvm)[^/]*$/m) !== false,
+  );
+  return affected && `PHP, Ruby and Java get no source lines, because ${affected.sources.libraryProblem}.`;
+}
+
 export async function compare(
   session: Session,
   runner: ComparedRunner,
@@ -72,13 +80,19 @@ export async function compare(
     compare: true,
     comparesRedelivery: program.atLeastOnce.length > 0,
   };
+  let missingLines = explainMissingLines(session);
   const comparison: Comparison = new Comparison(compared, runner, {
     ...options,
     // Without a database, no statement shows a candidate. A service may open SQLite only with its first request.
     get quick() {
       return options.quick && (program.databases.length > 0 || deployment.sqlite.isCompared);
     },
-    onFinding: (finding) => options.onFinding?.(withRun(finding), resultNow()),
+    onFinding: (finding) => {
+      options.onFinding?.(withRun(finding), resultNow());
+      if (missingLines === undefined || !finding.cause?.statements.every(({ source }) => source === null)) return;
+      options.onNotice?.(missingLines);
+      missingLines = undefined;
+    },
   });
   const goesOn = (): boolean => options.onProgress?.(comparison.coverage) !== false;
   try {

@@ -82,6 +82,11 @@ export class ProcessView {
     );
   }
 
+  /** Whether a process has loaded a program or a library whose path matches. */
+  hasLoaded(path: RegExp): boolean {
+    return this.#processes.some((folder) => path.test(readText(`${folder}/maps`) ?? ''));
+  }
+
   /** The paths of the files that the processes have open. */
   openFiles(): readonly string[] {
     return this.#descriptors().map(({ path }) => path);

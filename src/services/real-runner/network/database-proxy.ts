@@ -92,7 +92,7 @@ export class DatabaseProxy {
     const send = (pending?: Pending): void => {
       const [messages, bytes] = [batch, Buffer.concat(batch)];
       batch = [];
-      if (pending?.request) pending.origin = this.#link.instance.sources.of(bytes, pending.exchange);
+      if (pending?.request) pending.origin = this.#link.instance.sources.of(bytes, pending.exchange, this.#link.clientPort);
       this.#upstream = this.#upstream.then(async () => {
         if (pending?.request) pending.asked = await this.#tap.ask(this.#link, pending.request);
         if (!pending?.request || !this.#tap.control.delaysCommit(pending.request)) this.#streams.server.write(bytes);

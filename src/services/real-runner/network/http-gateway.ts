@@ -79,16 +79,17 @@ export class HttpGateway {
     const given = await readRequest(incoming);
     const base = `${socket instanceof TLSSocket ? 'https' : 'http'}://${incoming.headers.host}`;
     const url = given && URL.canParse(base) ? new URL(given.path.startsWith('/') ? base + given.path : given.path, base) : null;
-    const response = given && url && (await this.#call(url, { ...given, path: url.pathname + url.search }).catch(() => null));
+    const response = given && url && (await this.#call(url, { ...given, path: url.pathname + url.search }, socket).catch(() => null));
     if (response === null) socket.destroy();
     else writeResponse(outgoing, response);
   }
 
   /** Null: the caller gets no answer. */
-  async #call(url: URL, message: HttpRequest): Promise<HttpResponse | null> {
+  async #call(url: URL, message: HttpRequest, socket: Socket): Promise<HttpResponse | null> {
     const { tap, outside, serviceAt } = this.#parts;
     const target = serviceAt(url, this.#instance);
     const link = tap.open(this.#instance, target?.service ?? url.hostname);
+    link.clientPort = socket.remotePort;
     getOrCreate(outside.callers, url.origin, () => new Set()).add(this.#instance.id);
     // The other service shows for itself whether it is at work.
     link.isAwaiting = target === undefined;
@@ -112,7 +113,8 @@ export async function asStep<Answer extends Pick<HttpResponse, 'status' | 'body'
     const bytes = Buffer.from(text, 'latin1');
     const request = new HttpRequests().read(bytes) ?? { kind: 'call', statement: text.split(' ', 1).join() };
     const line = text.slice(0, text.indexOf(' HTTP/1.1'));
-    const stepOrigin = link.instance.sources.of(Buffer.from(line === SEND_MAIL ? 'MAIL FROM:' : `${line} HTTP/1.1`, 'latin1'));
+    const opening = Buffer.from(line === SEND_MAIL ? 'MAIL FROM:' : `${line} HTTP/1.1`, 'latin1');
+    const stepOrigin = link.instance.sources.of(opening, undefined, link.clientPort);
     const asked = await tap.ask(link, request);
     const answer = await carryOut(asked.owner);
     if (answer === null) return null;

@@ -23,6 +23,7 @@ export function acceptMail({ tap, outside, authority }: GatewayParts, instance: 
   };
   const submit = async (envelope: Envelope): Promise<void> => {
     const link = tap.open(instance, MAIL);
+    link.clientPort = socket.remotePort;
     const mail = await parseMail(envelope).catch(() => null);
     if (mail === null) {
       tap.links.delete(link);

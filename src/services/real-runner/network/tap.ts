@@ -47,6 +47,8 @@ export interface TappedInstance {
 export interface Link {
   readonly instance: TappedInstance;
   readonly peer: string;
+  /** The port at the service's end, if it has one. */
+  clientPort?: number | undefined;
   /** Its peer is expected to say something. */
   isAwaiting: boolean;
   isDelayed?: boolean;

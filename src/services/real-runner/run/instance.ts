@@ -130,6 +130,7 @@ export class Instance implements TappedInstance, HttpTarget {
     if (problem === null) return;
     const lines = this.output.take();
     await this.stop();
+    if (this.sources.dropRejectedLibrary(lines)) return this.start(env, signal);
     const clashes = lines.filter((line) => /already in use|EADDRINUSE/i.test(line));
     const port = [...this.takenPorts].find((each) => new RegExp(`((?<!\\d\\d):|port )${each}\\b(?!:\\d)`, 'i').test(clashes.join()));
     const advice =

@@ -67,6 +67,7 @@ export class Wiring {
   async #acceptDatabase(kind: DatabaseKind, socket: Socket): Promise<void> {
     const { tap, onLogin } = this.#parts;
     const link = tap.open(this.#instance, kind);
+    link.clientPort = socket.remotePort;
     const admission = await admit(this.#parts, kind, socket, undefined, this.#parts.program.watch?.listenerFor(kind, socket));
     if (admission !== null && onLogin(kind)) return void new DatabaseProxy(tap, link, kind, withPatch(tap, link, admission));
     tap.links.delete(link);

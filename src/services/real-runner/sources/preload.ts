@@ -1,20 +1,47 @@
 /**
  * The script that every Node.js process of a service loads first. While a marker file exists, it notes for each write to a socket
- * which lines of the project have led to it. Otherwise it does nothing.
+ * and each statement of SQLite which lines of the project have led to it. Otherwise it does nothing.
  */
+import { TRACED_BYTES } from './write-log.ts';
 
-/** One line of the file that the script writes. */
-export interface TracedWrite {
-  /** The first bytes, one character for each. */
-  readonly text: string;
-  /** Each as `path:line:column`, the innermost first. */
-  readonly frames: readonly string[];
+/** Wraps the methods of `node:sqlite`, better-sqlite3 and sqlite3. Returns the function that does so for the first. Part of the script. */
+function wrapSqlite(load: NodeJS.Require, note: (sql: unknown) => void): () => void {
+  type Members = Record<string, unknown>;
+  const wrapped = new WeakSet<object>();
+  const wrap = (...classes: unknown[]): void => {
+    for (const prototype of classes.map((each): Members => Object(Object(each).prototype)))
+      for (const name of ['exec', 'run', 'get', 'all', 'each', 'iterate']) {
+        const original = prototype[name];
+        if (typeof original !== 'function' || wrapped.has(original)) continue;
+        const traced = function (this: Members, ...args: unknown[]): unknown {
+          note(name === 'exec' ? args[0] : this.sourceSQL || this.source || this.sql);
+          return original.apply(this, args);
+        };
+        wrapped.add(traced);
+        Reflect.set(prototype, name, traced);
+      }
+  };
+  const { dlopen } = process;
+  process.dlopen = (...args) => {
+    dlopen.apply(process, args);
+    const addon = Object(Object(args[0]).exports);
+    if (/sqlite/i.test(args[1])) wrap(addon.Database, addon.Statement);
+  };
+  return () => {
+    const { emitWarning } = process;
+    // Loading it warns that it is experimental.
+    process.emitWarning = () => undefined;
+    try {
+      wrap(load('node:sqlite').DatabaseSync, load('node:sqlite').StatementSync);
+    } catch {
+      // This Node.js lacks it.
+    }
+    process.emitWarning = emitWarning;
+  };
 }
 
-export const TRACED_BYTES = 400;
-
 /** Its text is the script, so it uses nothing of this module, and nothing that an old Node.js lacks. */
-function preload(load: NodeJS.Require, folder: string, marker: string, log: string, tracedBytes: number): void {
+function preload(load: NodeJS.Require, wrap: typeof wrapSqlite, folder: string, marker: string, log: string, tracedBytes: number): void {
   const fs = load('fs') as typeof import('node:fs');
   const hooks = load('async_hooks') as typeof import('node:async_hooks');
   const { prototype } = (load('net') as typeof import('node:net')).Socket;
@@ -37,20 +64,23 @@ function preload(load: NodeJS.Require, folder: string, marker: string, log: stri
     return isOnStack || inherited.length === 0 ? own.map(placeIn) : inherited;
   };
   const hook = hooks.createHook({ init: (_id, _type, _trigger, resource) => void origins.set(resource, currentOrigin()) });
+  const note = (data: unknown, handle?: object): void => {
+    if (!isTracing || !(typeof data === 'string' || data instanceof Uint8Array)) return;
+    const frames = currentOrigin();
+    // What a driver sends when the answer arrives belongs to the same call.
+    if (handle) origins.set(handle, frames);
+    const text = Buffer.from(data.slice(0, tracedBytes)).toString('latin1', 0, tracedBytes);
+    fs.appendFileSync(log, `${JSON.stringify({ text, frames })}\n`);
+  };
+  const wrapBuiltInSqlite = wrap(load, note);
   const write = prototype.write as (...args: unknown[]) => boolean;
   prototype.write = function (this: { readonly _handle?: object }, ...args: unknown[]): boolean {
-    const [data] = args;
-    if (isTracing && (typeof data === 'string' || data instanceof Uint8Array)) {
-      const frames = currentOrigin();
-      // What a driver sends when the answer arrives belongs to the same call.
-      if (this._handle) origins.set(this._handle, frames);
-      const text = Buffer.from(data.slice(0, tracedBytes)).toString('latin1', 0, tracedBytes);
-      fs.appendFileSync(log, `${JSON.stringify({ text, frames })}\n`);
-    }
+    note(args[0], this._handle);
     return write.apply(this, args);
   };
   const update = (): void => {
     isTracing = fs.existsSync(marker);
+    if (isTracing) wrapBuiltInSqlite();
     if (isTracing) hook.enable();
     else hook.disable();
   };
@@ -63,4 +93,4 @@ function preload(load: NodeJS.Require, folder: string, marker: string, log: stri
 
 /** `marker` has a folder of its own below `folder`. */
 export const preloadScript = (folder: string, marker: string, log: string): string =>
-  `(${preload})(require, ...${JSON.stringify([folder, marker, log, TRACED_BYTES])});\n`;
+  `(${preload})(require, ${wrapSqlite}, ...${JSON.stringify([folder, marker, log, TRACED_BYTES])});\n`;

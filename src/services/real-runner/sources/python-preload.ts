@@ -3,7 +3,7 @@
  * Drivers in C write to their sockets unseen, so it wraps the methods that get the statements. It imports none of their modules itself,
  * because gevent has to patch some before their first use.
  */
-import { TRACED_BYTES } from './preload.ts';
+import { TRACED_BYTES } from './write-log.ts';
 
 const SCRIPT = `import os, sys
 
@@ -32,9 +32,8 @@ def _install(folder, marker, log, traced_bytes):
         with open(log, 'a') as file:
             file.write(json.dumps({'text': sent[:traced_bytes].decode('latin1'), 'frames': frames}) + '\\n')
 
-    def wrap(module, class_name, name, position):
+    def wrap(owner, name, position):
         import functools
-        owner = getattr(module, class_name, None)
         original = getattr(owner, name, None)
         if original is None:
             return
@@ -50,14 +49,32 @@ def _install(folder, marker, log, traced_bytes):
 
         setattr(owner, name, traced)
 
+    # The classes of sqlite3 cannot be changed, so subclasses become its default factories.
+    def wrap_sqlite(module):
+        class Cursor(module.Cursor):
+            pass
+
+        class Connection(module.Connection):
+            def cursor(self, factory=Cursor):
+                return super().cursor(factory)
+
+        for name in ('execute', 'executemany', 'executescript'):
+            wrap(Cursor, name, 1)
+            wrap(Connection, name, 1)
+        connect = module.connect
+        module.connect = lambda *args, **named: connect(*args, **(named if len(args) > 5 else dict({'factory': Connection}, **named)))
+
     class Loader(SourceFileLoader):
         def exec_module(self, module):
             SourceFileLoader.exec_module(self, module)
-            wrap(module, *senders[self.name])
+            if self.name == 'sqlite3':
+                return wrap_sqlite(module)
+            class_name, name, position = senders[self.name]
+            wrap(getattr(module, class_name, None), name, position)
 
     class Finder:
         def find_spec(self, name, path=None, target=None):
-            spec = PathFinder.find_spec(name, path, target) if name in senders else None
+            spec = PathFinder.find_spec(name, path, target) if name in senders or name == 'sqlite3' else None
             if spec is not None and type(spec.loader) is SourceFileLoader:
                 spec.loader = Loader(name, spec.origin)
             return spec

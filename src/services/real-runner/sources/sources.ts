@@ -1,19 +1,22 @@
 /** Finds the lines of an instance's code that have sent a statement or an outside call. */
 
-import { mkdirSync, readFileSync, realpathSync, rmSync, writeFileSync } from 'node:fs';
+import { copyFileSync, mkdirSync, realpathSync, rmSync, writeFileSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { parseJson } from '../../../base/core/index.ts';
+import { buildPreload } from '../../../base/node/native-code.ts';
 import { type Position, type SourceFrame, SourcePlaces } from '../../experiments/index.ts';
 import type { Exchange } from '../../wire/index.ts';
 import { withFilesAt } from '../files/redirect.ts';
 import type { Variables } from '../program.ts';
-import { preloadScript, TRACED_BYTES, type TracedWrite } from './preload.ts';
+import { NativeStacks } from './native-stacks.ts';
+import { preloadScript } from './preload.ts';
 import { pythonPreloadScript } from './python-preload.ts';
 import { positionInComments, sourceInComments } from './sql-comments.ts';
+import { type TracedWrite, WriteLog } from './write-log.ts';
 
 const MOST_FILES = 2;
-const MOST_WRITES = 200;
+const LIBRARY = 'source-lines.so';
 
 /** Where a step comes from. */
 export interface StepOrigin {
@@ -31,9 +34,11 @@ export class Sources {
   readonly #log: string;
   readonly #filesRoot: string;
   readonly #places = new SourcePlaces();
+  readonly #nativeStacks = new NativeStacks();
+  /** Why PHP, Ruby and Java get no lines. Null while the C library is in use. */
+  libraryProblem: string | null = null;
   /** Null while nothing is traced. */
-  #writes: TracedWrite[] | null = null;
-  #readBytes = 0;
+  #writes: WriteLog | null = null;
 
   /** `parent` is the folder of the instance. `filesRoot` leads to its files, among them the source maps that `setup` has built. */
   constructor(parent: string, filesRoot = '') {
@@ -46,6 +51,19 @@ export class Sources {
     this.#log = join(folder, 'writes.jsonl');
     writeFileSync(this.#script, preloadScript(folder, this.#marker, this.#log));
     writeFileSync(join(folder, 'sitecustomize.py'), pythonPreloadScript(folder, this.#marker, this.#log));
+    try {
+      if (/[\s:]/.test(folder)) throw new Error('the path in TMPDIR has a space or a colon');
+      copyFileSync(buildPreload('source-lines'), join(folder, LIBRARY));
+    } catch (error) {
+      this.libraryProblem = (error as Error).message;
+    }
+  }
+
+  /** `output` is that of a failed start. Returns true if it blames the C library, as a program for another libc does. */
+  dropRejectedLibrary(output: readonly string[]): boolean {
+    if (this.libraryProblem !== null || !output.some((line) => line.includes(LIBRARY) || line.includes('LD_PRELOAD'))) return false;
+    this.libraryProblem = "the service does not start with Lightcone's library in LD_PRELOAD";
+    return true;
   }
 
   withPreload(env: Variables): Variables {
@@ -53,23 +71,27 @@ export class Sources {
       ...env,
       NODE_OPTIONS: `${env.NODE_OPTIONS ?? ''} --require ${JSON.stringify(this.#script)}`.trim(),
       PYTHONPATH: [this.folder, env.PYTHONPATH].filter(Boolean).join(delimiter),
+      ...(this.libraryProblem === null && { LD_PRELOAD: [env.LD_PRELOAD, join(this.folder, LIBRARY)].filter(Boolean).join(':') }),
     };
   }
 
   /** Tracing makes a process of Node.js several times slower. */
   startTracing(): void {
-    [this.#writes, this.#readBytes] = [[], 0];
-    for (const path of [this.#log, this.#marker]) writeFileSync(path, '');
+    this.#writes?.close();
+    this.#writes = new WriteLog(this.#log);
+    writeFileSync(this.#marker, '');
   }
 
   stopTracing(): void {
+    this.#writes?.close();
     this.#writes = null;
     rmSync(this.#marker, { force: true });
   }
 
   /** Call it as soon as the bytes of a request have arrived, so that no later write of the same bytes is taken for them. */
-  of(bytes: Buffer, exchange?: Exchange): StepOrigin {
-    const stack = this.#framesOf(this.#tracedStackOf(bytes));
+  of(bytes: Buffer, exchange?: Exchange, clientPort?: number): StepOrigin {
+    const write = this.#writes?.find(bytes, clientPort);
+    const stack = write === undefined ? [] : this.#framesOf(this.#positionsOf(write));
     const firsts = stack.filter((frame, i) => stack.findIndex(({ file }) => file === frame.file) === i).slice(0, MOST_FILES);
     if (stack.length > 0) return { source: firsts.map(({ file, line }) => `${file}:${line}`).join(', from '), stack };
     const [sql] = exchange?.whole?.includes('/*') === true ? [parseJson(exchange.whole)].flat() : [];
@@ -82,22 +104,9 @@ export class Sources {
     return positions.length === 0 ? [] : withFilesAt(this.#filesRoot, () => this.#places.framesOf(positions));
   }
 
-  #tracedStackOf(bytes: Buffer): readonly Position[] {
-    if (this.#writes === null) return [];
-    const unread = readFileSync(this.#log).subarray(this.#readBytes);
-    const whole = unread.subarray(0, unread.lastIndexOf('\n') + 1);
-    this.#readBytes += whole.length;
-    const added = String(whole)
-      .split('\n')
-      .flatMap((line) => (parseJson(line) as TracedWrite | undefined) ?? []);
-    this.#writes = [...this.#writes, ...added].slice(-MOST_WRITES);
-    // A driver may write a request in pieces, or several requests at once. The longest piece says most.
-    const sent = bytes.toString('latin1');
-    const overlapOf = ({ text }: TracedWrite): number =>
-      sent.includes(text) ? text.length : text.includes(sent.slice(0, TRACED_BYTES)) ? sent.length : 0;
-    const longest = Math.max(1, ...this.#writes.map(overlapOf));
-    const frames = this.#writes.findLast((write) => overlapOf(write) === longest)?.frames ?? [];
-    return frames.map((frame) => {
+  #positionsOf(write: TracedWrite): readonly Position[] {
+    if ('runtime' in write) return this.#nativeStacks.positionsOf(write);
+    return write.frames.map((frame) => {
       const [, file = '', line, column] = /^(.*):(\d+):(\d+)$/.exec(frame) ?? [];
       return { path: file.startsWith('file:') ? fileURLToPath(file) : file, line: Number(line), column: Number(column) };
     });

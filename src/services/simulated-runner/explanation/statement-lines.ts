@@ -13,6 +13,7 @@ function traceOf({ exchange: { text, accesses, control }, connection, origin }: 
     peer,
     stack: origin === null ? [] : sites.callersOf(origin),
     shape: [verb, ...(isDatabase ? accesses.map(({ name }) => name) : [peer, path]).map((name) => withoutValues(name))].join(),
+    tables: isDatabase ? accesses.map(({ name }) => withoutValues(name)) : [peer],
     role: control !== undefined ? 'control' : isDatabase ? 'data' : 'call',
   };
 }
