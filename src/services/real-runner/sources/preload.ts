@@ -86,6 +86,7 @@ function preload(load: NodeJS.Require, wrap: typeof wrapSqlite, folder: string, 
   };
   try {
     fs.watch(marker.replace(/\/[^/]*$/, ''), { persistent: false }, update).on('error', () => undefined);
+    update();
   } catch {
     // The system allows no further watcher. The service runs all the same.
   }

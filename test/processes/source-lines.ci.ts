@@ -1,0 +1,69 @@
+/** The preloads note the stack of a statement. source-lines.campaign.ts has whole searches with real drivers. */
+import { execSync } from 'node:child_process';
+import { relative, resolve } from 'node:path';
+import { describe, expect, it, onTestFinished } from 'vitest';
+import { findBinary } from '../../src/clusters/adapters/index.ts';
+import { Sources } from '../../src/services/real-runner/sources/sources.ts';
+import { writeProject } from './projects.ts';
+
+const lacks = (binary: string): boolean => findBinary({ binary, package: binary }) === null;
+
+function trace(command: string, files: { readonly [name: string]: string }) {
+  const folder = writeProject(files);
+  const sources = new Sources(folder);
+  sources.startTracing();
+  onTestFinished(() => sources.stopTracing());
+  const output = execSync(`${command} 2>&1`, { cwd: folder, env: sources.withPreload({ PATH: process.env.PATH ?? '' }), encoding: 'utf8' });
+  const linesOf = (text: string, port?: number) =>
+    sources.of(Buffer.from(text), undefined, port).stack?.map(({ file, line }) => `${relative(folder, resolve(file))}:${line}`);
+  return { output, linesOf };
+}
+
+describe.skipIf(process.platform !== 'linux' || lacks('cc'))('the C library (needs Linux and a compiler)', () => {
+  it.skipIf(lacks('php'))("leaves out Composer's packages, and identifies an unreadable write by its port (needs PHP)", () => {
+    const { output, linesOf } = trace('php café.php', {
+      'vendor/db.php': '<?php function send($socket) { fwrite($socket, "\\xff\\"secret"); }',
+      'café.php': `<?php require 'vendor/db.php'; $address = stream_socket_get_name($server = stream_socket_server('127.0.0.1:0'), false);
+send($first = stream_socket_client($address));
+send(stream_socket_client($address));
+echo explode(':', stream_socket_get_name($first, false))[1];`,
+    });
+    expect(linesOf('SELECT 1', Number(output))).toEqual(['café.php:2']);
+  });
+
+  it.skipIf(lacks('javac'))('maps the classes of a jar to the sources with their package (needs a JDK)', () => {
+    const path = 'api/src/main/java/shop/build/Till.java';
+    const source = `package shop.build; class Till { static class Inner { Inner(java.net.ServerSocket server) throws Exception {
+  new java.net.Socket(server.getInetAddress(), server.getLocalPort()).getOutputStream().write("SELECT 1".getBytes()); } }
+  public static void main(String[] args) throws Exception { new Inner(new java.net.ServerSocket(0, 1, java.net.InetAddress.getLoopbackAddress())); } }`;
+    const command = `javac -d out ${path} && jar cfe shop.jar shop.build.Till -C out . && java -Xcheck:jni -jar shop.jar`;
+    const { output, linesOf } = trace(command, { [path]: source, 'api/target/Till.java': source, 'Socket.java': 'package shop;' });
+    expect([output, linesOf('SELECT 1')]).toEqual(['', [`${path}:2`, `${path}:3`]]);
+  });
+
+  it("comes after the service's own preload, and does not change where dlopen searches", () => {
+    const build = "cc -shared lib/own.c -o lib/own.so && cc main.c -ldl -Wl,--enable-new-dtags,-rpath,'$ORIGIN/lib'";
+    const main = '#include <dlfcn.h>\n#include <stdio.h>\nint main() { puts(dlopen("own.so", RTLD_NOW) ? "loaded" : dlerror()); }';
+    expect(trace(`${build} && ./a.out`, { 'lib/own.c': '', 'main.c': main }).output).toBe('loaded\n');
+    expect(new Sources(writeProject({})).withPreload({ LD_PRELOAD: 'own.so' }).LD_PRELOAD).toMatch(/^own\.so:.*source-lines\.so$/);
+  });
+});
+
+describe('a statement of SQLite', () => {
+  it.skipIf(lacks('python3'))("has its line with Python's sqlite3 (needs Python)", () => {
+    const { output, linesOf } = trace('python3 till.py', {
+      'till.py': `import sqlite3; db = sqlite3.connect(':memory:'); db.row_factory = sqlite3.Row
+db.execute('SELECT 1')
+print(db.cursor().execute('SELECT ? AS n', [2]).fetchone()['n'])`,
+    });
+    expect([output, linesOf('SELECT 1'), linesOf('SELECT ? AS n')]).toEqual(['2\n', ['till.py:2'], ['till.py:3']]);
+  });
+
+  it('has the line that runs it with node:sqlite, and not the line that prepares it', () => {
+    const { output, linesOf } = trace(`${process.execPath} --no-warnings till.mjs`, {
+      'till.mjs': `import { DatabaseSync } from 'node:sqlite'; const read = new DatabaseSync(':memory:').prepare('SELECT ? AS n');
+console.log(read.get(2).n);`,
+    });
+    expect([output, linesOf('SELECT ? AS n')]).toEqual(['2\n', ['till.mjs:2']]);
+  });
+});
