@@ -26,6 +26,18 @@ describe('the line of a statement', () => {
     expect(placesOf(read, write, commit)).toEqual(['shop:2', 'shop:3', 'shop:1']);
   });
 
+  describe('beside a method that sends two statements', () => {
+    const insert = sent('INSERT wp_posts', frame('db', 5), frame('shop', 4), router);
+    const besideReadsOf = (tables: readonly string[], statement: TracedStatement, file = 'shop') =>
+      placesOf(statement, ...tables.map((table, i) => sent(`SELECT ${table} ${i}`, helper, frame(file, 20 + i), router)))[0];
+
+    it('is outside its file if the tables are unrelated', () => expect(besideReadsOf(['a', 'b'], insert)).toBe('shop:4'));
+    it('is in its file if they use one table', () => expect(besideReadsOf(['a', 'a'], insert)).toBe('db:5'));
+    it('is in its file if their callers are too', () => expect(besideReadsOf(['a', 'b'], insert, 'db')).toBe('db:5'));
+    it('is in its file if that names the table', () =>
+      expect(besideReadsOf(['a', 'b'], sent('INSERT wp_posts', frame('db', 5, 'insert(posts)'), router))).toBe('db:5'));
+  });
+
   it('is the call of an ORM that sends the same statements for each caller', () => {
     const saves = [1, 2].flatMap((line) => ['SELECT a', 'UPDATE a'].map((text) => sent(text, frame('model', 5), frame('shop', line))));
     expect(new Set(placesOf(...saves))).toEqual(new Set(['model:5']));

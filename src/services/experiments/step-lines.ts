@@ -3,7 +3,7 @@
  *
  * 1. A frame through which different callers send different statements is in a shared helper, and is skipped.
  * 2. A file is a database class or a logging wrapper if other files send statements on unrelated tables through one of its frames.
- *    Its other frames are skipped too, unless they name the table.
+ *    Its other frames are skipped too, unless the file also has queries of its own, which name their tables.
  * 3. A helper may have only one caller in a run. So of the next frames, the one that spells out the statement is preferred.
  * 4. A helper spells out BEGIN and COMMIT itself. They get the first frame in a file that has the line of another statement.
  */
@@ -32,6 +32,7 @@ interface CallPath {
   readonly members: readonly TracedStatement[];
   readonly positions: readonly string[];
   readonly statements: readonly string[];
+  readonly tables: readonly string[];
 }
 
 const MOST_HELPER_FRAMES = 3;
@@ -55,8 +56,6 @@ function spellsOut({ call }: SourceFrame, { role, text, peer }: TracedStatement)
   return (call.replace(/\s+/g, ' ').match(LITERAL) ?? []).some((literal) => statement.includes(normalize(literal)));
 }
 
-const areUnrelated = (a: TracedStatement, b: TracedStatement): boolean => !a.tables.some((table) => b.tables.includes(table));
-
 /** The code may add a prefix to the name, as in `$wpdb->comments` for `wp_comments`. */
 function namesTable({ call }: SourceFrame, { tables }: TracedStatement): boolean {
   const words = call.toLowerCase().match(/\w{3,}/g) ?? [];
@@ -67,12 +66,14 @@ function namesTable({ call }: SourceFrame, { tables }: TracedStatement): boolean
 function findWrapperFiles(paths: readonly CallPath[]): ReadonlySet<string> {
   const files = paths.flatMap((path) =>
     paths.flatMap((other) => {
-      if (!path.members.every((a) => other.members.every((b) => areUnrelated(a, b)))) return [];
+      if (path.tables.some((table) => other.tables.includes(table))) return [];
       const [stack, fork] = [path.members[0]?.stack ?? [], Math.max(0, forkOf(path, other))];
       return stack.slice(0, fork).flatMap(({ file }) => (file === stack[fork]?.file ? [] : file));
     }),
   );
-  return new Set(files);
+  const queries = paths.flatMap(({ members }) => members.flatMap((each) => each.stack.filter((frame) => namesTable(frame, each))));
+  const withQueries = new Set(queries.map(({ file }) => file));
+  return new Set(files.filter((file) => !withQueries.has(file)));
 }
 
 /** One frame for each statement. Undefined if its stack is empty. */
@@ -82,14 +83,15 @@ export function chooseFrames(statements: readonly TracedStatement[]): readonly (
     members,
     positions: positionsOf(members[0]?.stack ?? []),
     statements: [...new Set(members.map(({ shape }) => shape))],
+    tables: [...new Set(members.flatMap(({ tables }) => tables))],
   }));
   const frames = new Map<TracedStatement, SourceFrame | undefined>();
   const wrappers = findWrapperFiles(paths);
   for (const path of paths) {
     const helpers = countHelperFrames(path, paths);
     for (const statement of path.members) {
-      const isOwn = (frame: SourceFrame): boolean => !wrappers.has(frame.file) || namesTable(frame, statement);
-      const first = helpers + Math.max(0, statement.stack.slice(helpers).findIndex(isOwn));
+      const inWrappers = statement.stack.slice(helpers).findIndex(({ file }) => !wrappers.has(file));
+      const first = helpers + Math.max(0, inWrappers);
       const candidates = statement.stack.slice(first, first + 1 + MOST_HELPER_FRAMES);
       frames.set(statement, candidates.find((frame) => spellsOut(frame, statement)) ?? candidates[0]);
     }

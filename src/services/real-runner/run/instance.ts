@@ -105,7 +105,7 @@ export class Instance implements TappedInstance, HttpTarget {
     this.#life = life;
     this.databaseNames.clear();
     this.output.take();
-    const ending = await this.machine.run(this.options.definition.command, this.sources.withPreload(env), this.output.path);
+    const ending = await this.machine.run(this.options.definition.command, this.sources.withScripts(env), this.output.path);
     if (this.#life === life) this.kill();
     return ending;
   }

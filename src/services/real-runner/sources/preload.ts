@@ -70,7 +70,11 @@ function preload(load: NodeJS.Require, wrap: typeof wrapSqlite, folder: string, 
     // What a driver sends when the answer arrives belongs to the same call.
     if (handle) origins.set(handle, frames);
     const text = Buffer.from(data.slice(0, tracedBytes)).toString('latin1', 0, tracedBytes);
-    fs.appendFileSync(log, `${JSON.stringify({ text, frames })}\n`);
+    try {
+      fs.appendFileSync(log, `${JSON.stringify({ text, frames })}\n`);
+    } catch {
+      // The step then has no line.
+    }
   };
   const wrapBuiltInSqlite = wrap(load, note);
   const write = prototype.write as (...args: unknown[]) => boolean;

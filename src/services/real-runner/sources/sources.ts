@@ -67,11 +67,16 @@ export class Sources {
   }
 
   withPreload(env: Variables): Variables {
+    const libraries = [env.LD_PRELOAD, join(this.folder, LIBRARY)].filter(Boolean).join(':');
+    return this.withScripts(this.libraryProblem === null ? { ...env, LD_PRELOAD: libraries } : env);
+  }
+
+  /** Without the C library, for a command that is not started again if it rejects the library. */
+  withScripts(env: Variables): Variables {
     return {
       ...env,
       NODE_OPTIONS: `${env.NODE_OPTIONS ?? ''} --require ${JSON.stringify(this.#script)}`.trim(),
       PYTHONPATH: [this.folder, env.PYTHONPATH].filter(Boolean).join(delimiter),
-      ...(this.libraryProblem === null && { LD_PRELOAD: [env.LD_PRELOAD, join(this.folder, LIBRARY)].filter(Boolean).join(':') }),
     };
   }
 
