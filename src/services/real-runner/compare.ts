@@ -94,7 +94,8 @@ export async function compare(
       missingLines = undefined;
     },
   });
-  const goesOn = (): boolean => options.onProgress?.(comparison.coverage) !== false;
+  const goesOn = (): boolean =>
+    !(options.endsAtSqlite && deployment.sqlite.isCompared) && options.onProgress?.(comparison.coverage) !== false;
   try {
     if (options.parallel !== undefined && runner instanceof RealRunner)
       await compareInSessions(comparison, { session, runner, limits }, options.parallel, goesOn);

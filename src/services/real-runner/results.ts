@@ -67,6 +67,8 @@ export interface RealResult extends ComparisonResult<RealFinding> {
 }
 
 export interface SearchOptions extends RunOptions, Omit<ComparisonOptions, 'onFinding'> {
+  /** The search ends as soon as a service opens SQLite, so that it can begin again with fewer instances. */
+  readonly endsAtSqlite?: boolean;
   /** Called after each experiment. False ends the search. */
   onProgress?(coverage: ComparisonCoverage): boolean;
   /** Called when a finding, also an accepted one, is confirmed or renamed. `sofar` is the result if the search ended now. */

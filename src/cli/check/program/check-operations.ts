@@ -119,7 +119,7 @@ async function search(file: string, program: TranslatedProgram, args: Arguments,
     stop.abort(new Error('the time limit was reached'));
   });
   const onFinding = (_: RealFinding, result: RealResult): void => {
-    if (program.forSqlite && usesSqlite(result)) return stop.abort(new Error('the finding may need a second instance'));
+    if (program.forSqlite && usesSqlite(result)) return;
     sofar = { ...result, left: ['the rest of the search, which was cut off'] };
     const check = checkOf(sofar);
     listed = check.judged.findings;
@@ -131,6 +131,7 @@ async function search(file: string, program: TranslatedProgram, args: Arguments,
     interruptions,
     keepGoing,
     only,
+    endsAtSqlite: program.forSqlite !== undefined,
     quick: args.has('quick'),
     strict: args.has('strict'),
     signal: AbortSignal.any([io.interruption, stop.signal]),
