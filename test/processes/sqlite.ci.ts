@@ -17,7 +17,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
   def do_POST(self):
     db, status = sqlite3.connect('shop.data', isolation_level=None, timeout=30), 200
     try: self.work(db)
-    except sqlite3.Error: status = 500
+    except sqlite3.Error: status = 400
     db.close()
     self.send_response(status)
     self.end_headers()

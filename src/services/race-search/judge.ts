@@ -24,7 +24,7 @@ import { futilePollOf, repeatsAuthorizationCode, showsContention } from './excus
 import { type ExcuseId, Excuses, onlyQueueState } from './excuses/table.ts';
 import { withUnusualAnswersRefused } from './excuses/unusual-answers.ts';
 import { labelOf, labelOfExperiment } from './finding.ts';
-import { lockFailureIn } from './locked-database.ts';
+import { isLockedOut, lockFailureIn } from './locked-database.ts';
 import type { Outcomes } from './outcomes.ts';
 import { judgeRedelivery } from './redelivery/redelivery-judge.ts';
 import { interleavings, retimings, retryOrders, serialRun, soloRun, wholeOrders } from './serial-orders.ts';
@@ -87,12 +87,10 @@ const isComplete = ({ calls, schedule }: Experiment, { experiment }: Trial): boo
   calls.length === experiment.calls.length && schedule.kind === 'serial' && schedule.turns.every(({ loses }) => loses === undefined);
 
 /** A status other than 500, or the failure of a serializable transaction, is how a service refuses under contention. */
-function unintendedFailure(trial: Trial): CallFailure | null {
-  const [{ schedule }, { answers, steps }] = [trial.experiment, trial.outcome];
+function unintendedFailure({ experiment: { schedule }, outcome: { answers, steps } }: Trial): CallFailure | null {
   const failed = answers.filter(({ status, error }) => status === 500 || error === 'LC_TIMEOUT');
   const collision = steps.find((step) => step.collision !== null)?.collision ?? null;
   if (failed.length === 0 || (schedule.kind === 'overlap' && schedule.leadMs > 0)) return null;
-  if (lockFailureIn(trial) !== undefined) return { kind: 'a locked database' };
   if (collision !== null) return { kind: collision };
   return failed.length === answers.length && answers.length > 1 ? { kind: 'all' } : null;
 }
@@ -395,6 +393,12 @@ export class Judge {
     const trial = this.#trial;
     const { effects } = this.#knowledge;
     const { answers } = trial.outcome;
+    // Many services pass SQLite's error on with a status other than 500.
+    const isUnmeant = ({ ok, status }: Answer): boolean => !ok && status !== 409 && !TRY_AGAIN.includes(status);
+    if (lockFailureIn(trial) !== undefined && answers.some(isUnmeant)) {
+      const order = yield* this.#run(whole.find((each) => isComplete(each, trial)) ?? match.experiment);
+      if (!order.outcome.steps.some(isLockedOut)) return { kind: 'error', failure: { kind: 'a locked database' }, trial, order };
+    }
     const failure = unintendedFailure(trial);
     const isAsInMatch = ({ id, ok }: Answer): boolean =>
       !ok || (isEmpty(effects.differenceOfAnswers(trial, match, id)) && unstoredValue(effects, trial, [match], id) === undefined);
@@ -421,8 +425,6 @@ export class Judge {
       const complete: Trial[] = [];
       for (const order of orders.filter((each) => isComplete(each, trial))) complete.push(yield* this.#run(order));
       if (complete.some((order) => answerOf(order, answer.id)?.status === answer.status)) continue;
-      if (lockFailureIn(trial) !== undefined)
-        return { kind: 'error', failure: { kind: 'a locked database' }, trial, order: complete[0] ?? match };
       if (!((yield* this.#doubtsServerError(answer, complete)) && this.#excuses.allows('server-error')))
         return { kind: 'error', failure: { kind: 'server-error', id: answer.id }, trial, order: complete[0] ?? match };
     }

@@ -10,15 +10,15 @@ export interface LockFailure {
   readonly reason: 'deferred transaction' | 'open read' | 'timeout';
 }
 
+export const isLockedOut = ({ errorCode = '', isBackground }: ServiceStep): boolean =>
+  /^SQLITE_(BUSY|LOCKED)$/.test(errorCode) && !isBackground;
+
 /** A statement that its call has repeated with success does not count. Neither does a timeout during a stall, which is a fault. */
 export function lockFailureIn({ experiment: { schedule }, outcome: { steps } }: Trial): LockFailure | undefined {
   if (schedule.kind === 'overlap' ? schedule.leadMs > 0 : schedule.kind !== 'together') return undefined;
-  const victim = steps.find(
-    ({ errorCode = '', isBackground, signature, call }, i) =>
-      /^SQLITE_(BUSY|LOCKED)$/.test(errorCode) &&
-      !isBackground &&
-      !steps.slice(i).some((later) => later.signature === signature && later.call === call && later.errorCode === undefined),
-  );
+  const isRepeated = ({ signature, call }: ServiceStep, i: number): boolean =>
+    steps.slice(i).some((later) => later.signature === signature && later.call === call && later.errorCode === undefined);
+  const victim = steps.find((step, i) => isLockedOut(step) && !isRepeated(step, i));
   const read = victim && upgradedReadOf(victim, steps);
   return victim && { victim, read, reason: read === undefined ? 'timeout' : read.isInTransaction ? 'deferred transaction' : 'open read' };
 }

@@ -14,9 +14,11 @@ export function hasRowidKey({ kind, rowid, columns, sql }: TableSchema): boolean
 
 /** The table that is dropped again makes `sqlite_sequence`, and makes all connections read the schema again. */
 export function statementsToAddCounters(tables: readonly TableSchema[]): readonly string[] {
-  const edits = tables.flatMap(({ name, sql, hasCounter }) => {
+  const edits = tables.flatMap(({ name, sql }) => {
     const edited = sql.replace(PART, (part) => (/^primary/i.test(part) ? `${part} AUTOINCREMENT` : part));
-    return hasCounter ? [] : `UPDATE sqlite_schema SET sql = ${quoteText(edited)} WHERE type = 'table' AND name = ${quoteText(name)}`;
+    return /\bautoincrement\b/i.test(sql.replace(PART, (part) => (/^primary/i.test(part) ? part : '')))
+      ? []
+      : `UPDATE sqlite_schema SET sql = ${quoteText(edited)} WHERE type = 'table' AND name = ${quoteText(name)}`;
   });
   const touch = 'CREATE TABLE lightcone_counter (id INTEGER PRIMARY KEY AUTOINCREMENT); DROP TABLE lightcone_counter';
   return edits.length === 0 ? [] : ['PRAGMA writable_schema = ON', ...edits, 'PRAGMA writable_schema = RESET', touch];
