@@ -35,14 +35,13 @@ struct connection {
   // The hook is running, and ignores the statements that it causes.
   bool is_in_hook;
   char reply;
+  void *(*without_ruby_lock)(void *, void *, void *, void *);
 };
 
 static __thread FILE *message;
 static __thread char *message_bytes;
 static __thread size_t message_size;
 static void (*note_statement)(const char *);
-static void *(*without_ruby_lock)(void *, void *, void *, void *);
-static int (*has_ruby_lock)(void);
 
 static void begin_message(char kind) {
   message = open_memstream(&message_bytes, &message_size);
@@ -76,13 +75,13 @@ static void send_message(struct connection *connection) {
 static void *await_reply(struct connection *connection) {
   connection->reply = 0;
   TEMP_FAILURE_RETRY(syscall(SYS_read, connection->socket, &connection->reply, 1));
-  return NULL;
+  return connection;
 }
 
 static void ask(struct connection *connection) {
   send_message(connection);
-  if (without_ruby_lock && has_ruby_lock()) without_ruby_lock(await_reply, connection, NULL, NULL);
-  else await_reply(connection);
+  // Ruby does not call the function if an interrupt is pending.
+  if (!connection->without_ruby_lock || !connection->without_ruby_lock(await_reply, connection, NULL, NULL)) await_reply(connection);
 }
 
 static void disconnect(struct connection *connection) {
@@ -132,8 +131,11 @@ static void report_end(struct connection *connection, int result, bool stays_ope
 static void on_end(struct connection *connection, void *statement) {
   const struct sqlite *sqlite = connection->sqlite;
   int *result = (int *)statement + sqlite->result_place;
-  // SQLite prepares the statement again, and goes on.
-  if (*result == SCHEMA_CHANGED) return;
+  if (*result == SCHEMA_CHANGED) {
+    begin_message('S');
+    send_message(connection);
+    return;
+  }
   // The service is resetting the statement before its last row. A hold has to come after that reset, which commits and unlocks.
   if (*result == 0 && sqlite->stmt_busy(statement)) *result = sqlite->reset(statement);
   report_end(connection, *result, false);
@@ -184,12 +186,11 @@ static int find_result(unsigned event __attribute__((unused)), struct sqlite *sq
 }
 
 // Ruby's driver keeps the interpreter's lock. Other threads may run during a hold only if a pool gives each its own connection.
-static void look_for_ruby_pool(void) {
-  uintptr_t *object = dlsym(RTLD_DEFAULT, "rb_cObject"), (*intern)(const char *) = dlsym(RTLD_DEFAULT, "rb_intern");
-  int (*is_defined)(uintptr_t, uintptr_t) = dlsym(RTLD_DEFAULT, "rb_const_defined");
-  has_ruby_lock = dlsym(RTLD_DEFAULT, "ruby_thread_has_gvl_p");
-  if (has_ruby_lock && has_ruby_lock() && (is_defined(*object, intern("ActiveRecord")) || is_defined(*object, intern("Sequel"))))
-    without_ruby_lock = dlsym(RTLD_DEFAULT, "rb_thread_call_without_gvl");
+static bool is_opened_by_ruby_pool(void) {
+  uintptr_t (*evaluate)(const char *, int *) = dlsym(RTLD_DEFAULT, "rb_eval_string_protect");
+  int (*has_lock)(void) = dlsym(RTLD_DEFAULT, "ruby_thread_has_gvl_p"), error = 0;
+  const char *question = "Kernel.caller.any?(%r{/connection_adapters/sqlite3_adapter[.]rb|/sequel/adapters/sqlite[.]rb})";
+  return has_lock && has_lock() && evaluate(question, &error) && !error;
 }
 
 static void do_nothing(void) {}
@@ -208,9 +209,9 @@ static int on_connection(struct sqlite *sqlite, void *database) {
     sqlite->close(probe);
   }
   if (!sqlite->result_place) return 0;
-  look_for_ruby_pool();
   struct connection *connection = malloc(sizeof *connection);
   *connection = (struct connection){.sqlite = sqlite, .database = database};
+  if (is_opened_by_ruby_pool()) connection->without_ruby_lock = dlsym(RTLD_DEFAULT, "rb_thread_call_without_gvl2");
   // Unlike the trace hook, the destructor of a function runs however the connection is closed.
   if (sqlite->create_function_v2(database, "lightcone", 0, 1, connection, do_nothing, NULL, NULL, on_close) == 0)
     sqlite->trace_v2(database, TRACE_BEGIN | TRACE_END | TRACE_ROW, on_trace, connection);

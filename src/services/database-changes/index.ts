@@ -24,7 +24,7 @@ export { openRedisStore } from './redis/contents.ts';
 export { READ_KEYS } from './redis/key-reader.ts';
 export { nodeConnection, openSqlite, type SqlConnection } from './sqlite/connection.ts';
 export { type Dump, deltasBetween, NO_DATABASE, readDump, VIEW_NAMES } from './sqlite/dump.ts';
-export { SqliteFileStore } from './sqlite/file-store.ts';
+export { type SqliteDoubts, SqliteFileStore } from './sqlite/file-store.ts';
 export { type SqliteWrite, writeSqliteFile } from './sqlite/file-writer.ts';
 export { statementsToAdvance, statementsToRestore, writeUnnoticed } from './sqlite/writes.ts';
 export { DATE, stepValue } from './step-value.ts';

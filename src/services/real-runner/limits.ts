@@ -13,6 +13,10 @@ import type { Session } from './run/session.ts';
 const MOST_NAMED = 3;
 const LONGEST_ERROR = 300;
 const ONE_LOGIN = 'because the service runs the requests of one login in turn';
+const ONE_PROCESS =
+  'a second process: the only process waits for each statement of SQLite, which keeps its requests apart; if production has more processes, give it two `nodes`';
+const ONE_CONNECTION =
+  'some orders of statements, because the requests wait for one connection to SQLite or for a lock in the service; two `nodes` reach all orders, but also those that only two processes have';
 
 const isSqliteFile = (path: string): boolean => /\.(sqlite3?|db)$/.test(path) && !path.startsWith('/usr/');
 
@@ -43,8 +47,8 @@ const NAME_SETS = [
   'heldWorkers',
   'overlappingWorkers',
   'sqliteGaps',
-  // The services whose statements of SQLite stop their event loop.
-  'synchronousServices',
+  'sqliteLimits',
+  'reusedIds',
   'cacheFolders',
   'unreadablePeers',
   'doubtfulPolls',
@@ -97,7 +101,7 @@ export class Limits {
     stalledPairs: new Set<string>(),
     movedPairs: new Set<string>(),
     separatedPairs: new Set<string>(),
-    synchronousServices: new Set<string>(),
+    sqliteLimits: new Set<string>(),
     heldWorkers: new Set<string>(),
     overlappingWorkers: new Set<string>(),
     succeeded: new Set<string>(),
@@ -141,7 +145,8 @@ export class Limits {
     if (loginLock === undefined && (experiment.start?.rival?.sender ?? 'same') !== 'same') this.#seen.separatedPairs.add(label);
     const work = hit.step.isBackground ? outcome.steps.filter((step) => !this.#session.deployment.tap.routine.hasStep(step)) : [];
     const [overlaps, [service = '']] = [hasOverlappingJob(hit.step, work), hit.step.signature.split(' ')];
-    if (hit.step.sqlite?.isSynchronous && hasHeldDriver(outcome)) this.#seen.synchronousServices.add(service);
+    if (hasHeldDriver(outcome) && this.#runner.frontCount === 1 && loginLock === undefined)
+      this.#seen.sqliteLimits.add(hit.step.sqlite?.isSynchronous ? ONE_PROCESS : ONE_CONNECTION);
     if (overlaps !== null) this.#seen[overlaps ? 'overlappingWorkers' : 'heldWorkers'].add(service);
     if (loginLock === 'seen') this.#seen.lockedPairs.add(label);
     else if (loginLock === 'possible') this.#seen.stalledPairs.add(label);
@@ -152,12 +157,13 @@ export class Limits {
     const { deployment, outside, waiting, fileReview } = this.#session;
     const { tap, instances, sqlite } = deployment;
     const files = instances.flatMap(({ machine }) => machine.view?.filesOpenForUpdate() ?? []);
-    const sqliteFiles = [...files.filter(isSqliteFile), ...fileReview.sqliteFiles, ...sqlite.unexplained];
+    const sqliteFiles = [...files.filter(isSqliteFile), ...fileReview.sqliteFiles, ...sqlite.doubts.unexplained];
     return {
       errors: this.#errors,
       names: {
         ...this.#seen,
         sqliteGaps: new Set(sqliteFiles.flatMap((path) => sqlite.describeGap(path) ?? [])),
+        reusedIds: sqlite.doubts.reusedIds,
         cacheFolders: new Set([...deployment.fileStates.caches.keys()].map((path) => basename(dirname(shownPath(path))))),
         unreadablePeers: tap.unreadable,
         doubtfulPolls: tap.routine.doubtful,
@@ -211,12 +217,11 @@ export class Limits {
     const hasSucceeded = (operation: string): boolean => sessions.some(({ errors }) => errors.get(operation) === null);
     const keptApart = findKeptApart(joinNames(sessions)).pairs;
     const { readOnlyPlaces } = this.#session.deployment.files;
-    const { heldWorkers, overlappingWorkers, synchronousServices } = joinNames(sessions);
+    const { heldWorkers, overlappingWorkers, sqliteLimits, reusedIds } = joinNames(sessions);
     const lines = [
       ...[...heldWorkers].filter((service) => !overlappingWorkers.has(service)).map(describeSerialJobs),
-      synchronousServices.size > 0 &&
-        this.#runner.frontCount === 1 &&
-        'a second process: the only process waits for each statement of SQLite, which keeps its requests apart; if production has more processes, give it two `nodes`',
+      ...sqliteLimits,
+      reusedIds.size > 0 && `a new row that gets the id of a deleted row in ${listed(reusedIds)}; AUTOINCREMENT would rule that out`,
       keptApart.length > 0 && `races of two users in ${listed(keptApart)}, ${ONE_LOGIN}`,
       ...[...new Map(sessions.flatMap(({ errors }) => [...errors]))].map(
         ([operation, error]) => !hasSucceeded(operation) && `what follows the error that the service printed for ${operation}: ${error}`,

@@ -15,17 +15,17 @@ async function open(schema: string) {
     rmSync(folder, { recursive: true });
   });
   service.exec(schema);
-  const ignore = () => undefined;
+  const doubts = { unexplained: new Set<string>(), reusedIds: new Set<string>() };
   const store = new SqliteFileStore({
     root: '',
     folder,
     exclusively: (work) => work(),
     write: writeSqliteFile,
-    onEdit: ignore,
-    onRead: ignore,
+    isIdle: () => true,
+    doubts,
   });
   await store.add(join(folder, 'a.db'), false);
-  return { service, store, rows: () => service.prepare('SELECT * FROM t').all() };
+  return { doubts, service, store, rows: () => service.prepare('SELECT * FROM t').all() };
 }
 
 it.for(['DELETE', 'WAL', 'PERSIST'])('an open connection sees each restored state, also after DDL (journal mode %s)', async (mode) => {
@@ -63,4 +63,16 @@ it('an editor names the unique keys, and writes rows without triggers', async ()
   expect(await editor?.uniqueKeys()).toEqual([['id'], ['code']]);
   expect([await editor?.replace([{ id: 2, code: "it's" }]), rows()]).toEqual([true, [{ id: 2, code: "it's" }]]);
   expect(await store.storedObjects()).toMatchObject([{ kind: 'table' }, { kind: 'delete', name: 't' }]);
+});
+
+it('a seen write explains its table and a cascade, but no other table', async () => {
+  const tables = 'CREATE TABLE t (id INTEGER PRIMARY KEY); CREATE TABLE child (id REFERENCES t ON DELETE CASCADE); CREATE TABLE other (n)';
+  const { service, store, doubts } = await open(`${tables}; INSERT INTO t VALUES (1); INSERT INTO child VALUES (1)`);
+  for (const [unexplained, sql] of ['DELETE FROM t', 'INSERT INTO other VALUES (1)'].entries()) {
+    store.noteWrite('T');
+    service.exec(sql);
+    await store.takeChanges();
+    expect(doubts.unexplained.size).toBe(unexplained);
+  }
+  expect([...doubts.reusedIds]).toEqual(['t']);
 });

@@ -3,14 +3,22 @@
  * The store puts back the files that its checkpoint has. A file that was made later is removed like any other new file.
  */
 import { parse } from 'node:path';
+import { groupBy } from '../../../base/core/index.ts';
 import type { Change, Checkpoint, RowEditor } from '../contents.ts';
-import { type Counters, changesOf, heldOpen, type RowDelta, retryWhileBusy, type Store } from '../store.ts';
+import { type Counters, changesOf, heldOpen, retryWhileBusy, type Store } from '../store.ts';
 import type { StoredObject } from '../stored-code.ts';
 import { type Dump, deltasBetween, quoteText, VIEW_NAMES } from './dump.ts';
 import type { SqliteWrite } from './file-writer.ts';
 import { type Image, NO_IMAGE, queryFiles, readImage, withCopy } from './image.ts';
 import { hasRowidKey, statementsToAddCounters } from './rowids.ts';
 import { statementsToAdvance, statementsToReplace } from './writes.ts';
+
+export interface SqliteDoubts {
+  /** The paths of the files with a changed table that no statement explains. */
+  readonly unexplained: Set<string>;
+  /** The tables that have lost a row, whose id SQLite would use again without the counter that they get. */
+  readonly reusedIds: Set<string>;
+}
 
 export interface SqliteHost {
   /** Before a path, it gives the file as the services see it. */
@@ -20,10 +28,9 @@ export interface SqliteHost {
   /** Runs `work` while no statement of a service writes or begins. */
   exclusively<T>(work: () => Promise<T>): Promise<T | 'busy'>;
   write(write: SqliteWrite): Promise<boolean | 'busy'>;
-  /** Is told when Lightcone itself changes rows. */
-  onEdit(): void;
-  /** Is told of the files whose rows have changed. */
-  onRead(changed: readonly string[]): void;
+  /** No statement or transaction is open. */
+  isIdle(): boolean;
+  readonly doubts: SqliteDoubts;
 }
 
 const OBJECTS = "SELECT json_array(lower(tbl_name), iif(type = 'trigger', sql, '')) FROM sqlite_schema WHERE type <> 'index'";
@@ -38,6 +45,8 @@ export class SqliteFileStore implements Store {
   readonly #reported = new Map<string, Image>();
   /** By the name that a change has. */
   readonly #tables = new Map<string, readonly [path: string, table: string]>();
+  /** The tables that statements have named since the rows were last read. */
+  readonly #written = new Set<string>();
 
   constructor(host: SqliteHost) {
     this.#host = host;
@@ -83,13 +92,34 @@ export class SqliteFileStore implements Store {
   }
 
   async takeChanges(): Promise<readonly Change[]> {
-    const earlier = [...this.#reported];
+    const [earlier, written] = [[...this.#reported], [...this.#written]];
+    if (this.#host.isIdle()) this.#written.clear();
     for (const [path] of earlier) this.#reported.set(path, await this.#read(path));
-    const deltas = earlier.map(([path, { dump }]): readonly RowDelta[] =>
+    const deltas = earlier.flatMap(([path, { dump }]) =>
       deltasBetween(dump, (this.#reported.get(path) as Image).dump, (table) => this.#qualify(path, table)),
     );
-    this.#host.onRead(earlier.flatMap(([path], i) => (deltas[i]?.length ? path : [])));
-    return changesOf('sqlite', deltas.flat());
+    const changes = changesOf('sqlite', deltas);
+    for (const [name, own] of groupBy(changes, ({ table }) => table)) this.#noteDoubts(name, own, new Set([...written, ...this.#written]));
+    return changes;
+  }
+
+  noteWrite(table: string): void {
+    this.#written.add(table.toLowerCase());
+  }
+
+  /** Foreign keys, triggers and virtual tables also write to tables that no statement names. */
+  #noteDoubts(qualified: string, changes: readonly Change[], written: ReadonlySet<string>): void {
+    const [path = '', name = ''] = this.#tables.get(qualified) ?? [];
+    const { schema = '', tables = [] } = this.saved.get(path)?.dump ?? {};
+    const table = tables.find((each) => each.name === name);
+    if (table === undefined) return;
+    const isInTrigger = schema
+      .split(/;\n(?=CREATE )/)
+      .some((sql) => sql.startsWith('CREATE TRIGGER') && sql.toLowerCase().includes(name.toLowerCase()));
+    const isIndirect = isInTrigger || table.kind === 'virtual' || /\b(cascade|set\s+(null|default))\b/i.test(table.sql);
+    const explains = (named: string): boolean => isIndirect || `.${name}_`.toLowerCase().includes(`.${named}_`);
+    if (![...written].some(explains)) this.#host.doubts.unexplained.add(path);
+    if (hasRowidKey(table) && !table.hasCounter && changes.some(({ after }) => after === null)) this.#host.doubts.reusedIds.add(name);
   }
 
   async restore(): Promise<boolean> {
@@ -161,7 +191,7 @@ export class SqliteFileStore implements Store {
       schema && {
         uniqueKeys: async () => [change.keyColumns, ...(await this.#query(indexes, [path])).map((json): string[] => JSON.parse(json))],
         replace: (rows) => {
-          this.#host.onEdit();
+          this.noteWrite(table);
           return this.#write({ path, statements: statementsToReplace(schema, change.after, rows) });
         },
       }

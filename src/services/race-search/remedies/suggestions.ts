@@ -187,10 +187,12 @@ function waitForLock({ earlier, later, first, harmful, objection }: Terms): Sugg
   if (first) return ['close-cursor', `Close the cursor of ${earlier}, or fetch all its rows, before ${later}.`];
   if (harmful?.errorCode === 'SQLITE_LOCKED')
     return ['private-cache', 'Open the database without `cache=shared`, whose locks ignore the timeout.'];
+  if (/journal_mode/i.test(harmful?.text ?? ''))
+    return ['busy-timeout', 'Set the busy timeout first, and the journal mode only once, at the start.'];
   const hasWaited = objection.trial.outcome.wasBlocked && !harmful?.isDuringHold;
   const advice = hasWaited
     ? 'The wait for the lock may stop the thread that has the lock. In Ruby, use `busy_handler_timeout`, as Rails 8 does. On an event loop, await nothing within a transaction. Otherwise raise the busy timeout.'
-    : 'Send `PRAGMA busy_timeout = 5000` first on each connection.';
+    : 'Send `PRAGMA busy_timeout = 5000` first on each connection, and begin each transaction that writes with BEGIN IMMEDIATE.';
   return ['busy-timeout', advice];
 }
 

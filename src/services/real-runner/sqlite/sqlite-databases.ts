@@ -3,7 +3,8 @@ import { copyFileSync, existsSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { buildPreload } from '../../../base/node/native-code.ts';
-import { SqliteFileStore } from '../../database-changes/index.ts';
+import { type SqliteDoubts, SqliteFileStore } from '../../database-changes/index.ts';
+import type { Access } from '../../wire/index.ts';
 import { toBytePath } from '../files/change-tracker.ts';
 import type { PrivateFiles } from '../files/private-files.ts';
 import type { Variables } from '../program.ts';
@@ -20,12 +21,9 @@ export class SqliteDatabases {
   /** The files that services have opened for writing. */
   readonly paths: string[] = [];
   readonly proxies = new Set<SqliteProxy>();
-  /** The files whose changes no statement explains. */
-  readonly unexplained = new Set<string>();
+  readonly doubts: SqliteDoubts = { unexplained: new Set(), reusedIds: new Set() };
   /** A file has joined the store, whose counters, views and triggers the current experiment has lacked. */
   hasLateFile = false;
-  /** A write has begun or ended since the rows were last read. */
-  hasWritten = false;
   /** No statement may begin before it resolves. */
   turn: Promise<unknown> = Promise.resolve();
   readonly #files: PrivateFiles;
@@ -70,7 +68,7 @@ export class SqliteDatabases {
   /** Null if the file is compared. */
   describeGap(path: string): string | null {
     const reason =
-      this.#problems.get(path) ?? (this.unexplained.has(path) ? UNSEEN : this.paths.includes(path) ? null : this.#whyUnreachable);
+      this.#problems.get(path) ?? (this.doubts.unexplained.has(path) ? UNSEEN : this.paths.includes(path) ? null : this.#whyUnreachable);
     return reason && `the services keep data in SQLite (${basename(path)}), but ${reason}`;
   }
 
@@ -81,6 +79,10 @@ export class SqliteDatabases {
   /** The byte paths that the store puts back, so that the snapshots of files have to leave them alone. */
   get restoredFiles(): readonly string[] {
     return [...(this.#store?.saved.keys() ?? [])].flatMap((path) => ['', '-wal', '-shm', '-journal'].map((end) => toBytePath(path + end)));
+  }
+
+  noteAccesses(accesses: readonly Access[]): void {
+    for (const { name, writes } of accesses) if (writes) this.#store?.noteWrite(name.replace(/.*\./, ''));
   }
 
   async #add(path: string, isNew: boolean): Promise<void> {
@@ -128,13 +130,8 @@ export class SqliteDatabases {
       folder: this.#folder,
       exclusively: this.#exclusively,
       write: (write) => this.#files.writeSqlite(write),
-      onEdit: () => {
-        this.hasWritten = true;
-      },
-      onRead: (changed) => {
-        for (const path of this.hasWritten ? [] : changed) if (existsSync(root + path)) this.unexplained.add(path);
-        this.hasWritten = false;
-      },
+      isIdle: () => [...this.proxies].every(({ isIdle }) => isIdle),
+      doubts: this.doubts,
     });
     this.#store = store;
     for (const path of this.paths) if (existsSync(root + path) && !this.#problems.has(path)) await this.#add(path, false);

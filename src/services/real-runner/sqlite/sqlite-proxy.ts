@@ -62,6 +62,10 @@ export class SqliteProxy {
     return this.isRunning && this.#running?.mayWrite === true;
   }
 
+  get isIdle(): boolean {
+    return this.#running === null && this.#link.transaction === undefined;
+  }
+
   /** Unless its thread computes, the statement then waits for a lock. */
   get isRunning(): boolean {
     return this.#link.isAwaiting && (this.#running !== null || this.#waitsForRemedy);
@@ -73,7 +77,7 @@ export class SqliteProxy {
     this.#link.isAwaiting = kind === 'F' || kind === 'B';
     if (kind === 'R' || kind === 'E') this.#reader.add('received', message);
     if (!this.#reader.isReadable) throw new Error('the decoder has failed');
-    if (kind === 'R') return '';
+    if (kind === 'R' || kind === 'S') return '';
     if (kind === 'F') await this.#databases.noteOpened(String(fields[0]));
     else if (kind === 'B') await this.#begin(message, fields);
     else {
@@ -101,6 +105,7 @@ export class SqliteProxy {
     await this.#tap.patcher?.sqliteLock?.before(owner ?? this, { hasEnded }, shapeOfSql(sql), writes === '1' && !/^pragma/i.test(sql));
     this.#waitsForRemedy = false;
     for (let turn: unknown; turn !== this.#databases.turn; await turn) turn = this.#databases.turn;
+    this.#databases.noteAccesses(exchange?.accesses ?? []);
     // SQLite calls COMMIT and RELEASE read-only.
     this.#running = {
       request,
@@ -112,9 +117,8 @@ export class SqliteProxy {
     };
   }
 
-  async #end({ request, asked, origin, sql, mayWrite, hasOpenRead }: Running, staysOpen: boolean): Promise<void> {
+  async #end({ request, asked, origin, sql, hasOpenRead }: Running, staysOpen: boolean): Promise<void> {
     this.#running = null;
-    this.#databases.hasWritten ||= mayWrite && !/^pragma\b/i.test(request.statement);
     const sqlite = { isSynchronous: this.#isSynchronous, staysOpen, hasOpenRead };
     const content = this.#reader.take(request);
     this.#tap.patcher?.sqliteLock?.after(asked.owner ?? this, shapeOfSql(sql), content.isInTransaction);

@@ -3,7 +3,8 @@
  *
  *     F  path                                               a database file was opened for writing
  *     B  text, text with values, may write, pid, open read  a statement begins; the pid is 0 outside the main thread
- *     R  name, table, column and value of each field        one of its first rows; the only message that awaits no reply
+ *     R  name, table, column and value of each field        one of its first rows; it awaits no reply
+ *     S                                                     it is prepared again, and has no `E` if that fails; it awaits no reply
  *     E  result, rows, changes, in transaction, stays open  it has ended, or the next statement begins before its last row
  *     L                                                     after the reply `L` to `E`: the write lock is kept until the next reply
  */
