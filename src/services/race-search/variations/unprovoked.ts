@@ -1,7 +1,7 @@
 /** Keeps track of the cycles that the traces predict. A pass names each of them that no experiment has provoked. */
 import { getOrCreate, groupBy } from '../../../base/core/index.ts';
 import { callsOfSteps, type Decision, intersects } from '../../dependencies/index.ts';
-import type { ServiceStep } from '../../experiments/index.ts';
+import { hasHeldDriver, type ServiceStep } from '../../experiments/index.ts';
 import { oneLine } from '../../wire/index.ts';
 import type { Trial } from '../effects/effects.ts';
 import { labelOfExperiment } from '../finding.ts';
@@ -42,7 +42,10 @@ function resultOf({ experiment, outcome }: Trial, { write }: Decision, isRivalWo
     step.kind !== 'commit' && !step.errorCode && !step.isEmpty && intersects(step.writes, [write.data]);
   const writers = new Set(outcome.steps.filter(isWrite).map((step) => calls.get(step)));
   if (!isRivalWorking && !outcome.wasBlocked && !writers.has(String(experiment.calls[1]?.id))) return 'idle-rival';
-  if (outcome.wasBlocked || writers.size < 2 || outcome.answers.some(({ ok }) => !ok)) return 'stopped';
+  // Another user or value would wait for SQLite just the same.
+  const isKeptApart =
+    outcome.wasBlocked && (outcome.hit.step.sqlite === undefined || !(hasHeldDriver(outcome) || outcome.hit.step.isInTransaction));
+  if (isKeptApart || writers.size < 2 || outcome.answers.some(({ ok }) => !ok)) return 'stopped';
   return write.access.insert === 'plain' ? 'appended' : 'written';
 }
 

@@ -22,6 +22,7 @@ import { abortable, Waiting } from './waiting.ts';
 
 /** For the work that a service goes on with after it listens, or after its last answer to `prepare`. */
 const SETTLE_MS = 100;
+const LONGEST_BACKOFF_MS = 5000;
 const LONGEST_PREPARE_MS = 3_600_000;
 const LONGEST_ANSWER = 1000;
 /** How often open transactions are waited for before the databases are put back. */
@@ -160,8 +161,14 @@ export class Session {
     const { deployment, waiting } = this;
     deployment.tap.resume();
     deployment.tap.isStarting = true;
+    const refusals = deployment.countOfTcp('AttemptFails');
     await deployment.start(instances);
     await waiting.rest();
+    // A service that has polled a port of its own, such as that of its proxy, is ready only after its next attempt.
+    if (deployment.countOfTcp('AttemptFails') > refusals && deployment.fronts.some((front) => front.listening().length > 1)) {
+      const segments = deployment.countOfTcp('OutSegs');
+      await waiting.sleep(LONGEST_BACKOFF_MS, () => deployment.countOfTcp('OutSegs') > segments);
+    }
     if (instances === undefined) await waiting.sleep(SETTLE_MS);
     deployment.tap.isStarting = false;
   }

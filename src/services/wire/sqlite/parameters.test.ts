@@ -22,7 +22,7 @@ it('bound values are read from what SQLite has expanded, whatever surrounds thei
 it('a value that the build has shortened is shown, but is not compared', () => {
   expect(readParameters('SELECT [a], ?2, ?1', "SELECT [a], 'abc'/*+9 bytes*/, 7")).toEqual({
     sql: 'SELECT "a", $1, $2',
-    values: ['abc', '7'],
+    values: ['abc...', '7'],
     exact: [undefined, '7'],
   });
 });

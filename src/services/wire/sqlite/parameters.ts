@@ -21,7 +21,7 @@ export function readParameters(text: string, expanded: string): DecodedValues & 
     const plain = quoted?.slice(1, -1).replaceAll("''", "'") ?? number?.replace(/\.0$/, '');
     const value = hex === undefined ? plain : textOrHex(Buffer.from(hex, 'hex'));
     exact.push(isNull ? null : isCut || /e\+/.test(number ?? '') ? undefined : value);
-    return `$${values.push(isNull ? null : (value ?? '?'))}`;
+    return `$${values.push(isNull ? null : (value ?? '?') + (isCut ? '...' : ''))}`;
   });
   return { sql, values, exact };
 }
