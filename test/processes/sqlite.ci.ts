@@ -56,7 +56,9 @@ const summaryOf = ({ findings, gaps }: RealResult) => [
 ];
 
 it('a lost update is found, and BEGIN IMMEDIATE is tried against it', async () => {
-  const result = await searchOn(python(READ, WRITE), '', { remedies: true });
+  const result = await searchOn(python(READ, "sql('CREATE TEMP TABLE notes (n)')", "sql('INSERT INTO notes VALUES (1)')", WRITE), '', {
+    remedies: true,
+  });
   expect(summaryOf(result)).toEqual(['race:buy+buy:stock, lost update, immediate-transaction works']);
   expect(result.findings[0]?.cause?.statements.at(-1)?.text).toBe('UPDATE stock SET amount = 99 WHERE id = 1');
 });
@@ -113,4 +115,28 @@ it('a copy of SQLite that is not reached gives no pass', async () => {
 it('a service that replaces the trace hook gives no pass', async () => {
   const { gaps } = await searchOn(python('db.set_trace_callback(len)', "sql('UPDATE stock SET amount = amount - 1')"));
   expect(gaps).toContainEqual(expect.stringContaining('without a statement that was seen'));
+});
+
+it("what the developer's own server writes during a search stays out of the copy", async () => {
+  const { command, text } = python("assert sql('SELECT * FROM stock') == [(1, 100)]", "sql('INSERT INTO sales VALUES (1)')");
+  const folder = writeProject({ 'server.py': text });
+  const own = new DatabaseSync(join(folder, 'shop.data'));
+  own.exec(`${WAL} ${STOCK} CREATE TABLE sales (n)`);
+  const prepare = () => own.exec('UPDATE stock SET amount = 5');
+  const result = await search(programIn(folder, { command, nodes: 1, prepare, operations: shop.operations }), { quick: true });
+  own.close();
+  expect(summaryOf(result)).toEqual([]);
+});
+
+it('a transaction that awaits on a shared connection is named as the cause', async () => {
+  const service = node(
+    "try { db.exec('BEGIN'); } catch { return response.writeHead(500).end(); } await new Promise((resolve) => setTimeout(resolve, 20)); db.exec('COMMIT')",
+  );
+  expect(summaryOf(await searchOn(service))).toEqual(['error:buy+buy, shared connection, request-state not-tried']);
+});
+
+it.for(['off', 'on'])('a server that takes one request at a time gives no pass (transaction %s)', async (transaction) => {
+  const service = transaction === 'on' ? python("sql('BEGIN')", READ, WRITE, "sql('COMMIT')") : python(READ, WRITE);
+  const { gaps } = await searchOn({ ...service, text: service.text.replace('Threading', '') });
+  expect(gaps).toEqual([expect.stringContaining('serves one at a time')]);
 });

@@ -210,7 +210,8 @@ export interface ServiceStep extends Aim {
   readonly commitsEarly?: true;
   /** Present for SQLite on real processes. */
   readonly sqlite?: {
-    /** It ran on an event loop. */
+    readonly isOnMainThread: boolean;
+    /** That thread has an event loop. */
     readonly isSynchronous: boolean;
     /** The next statement began before its last row. */
     readonly staysOpen: boolean;

@@ -80,6 +80,8 @@ export interface RealProgram extends Pick<CheckedOperations, 'name' | 'recording
   /** Clients ask the first service that listens. */
   readonly services: readonly RealService[];
   readonly databases: readonly RealDatabase[];
+  /** The real paths of the project's SQLite databases. A session keeps them as they were at its start. */
+  readonly sqliteFiles?: readonly string[];
   readonly setup: readonly RealSetupStep[];
   /** By origin, such as `https://payments.example`. */
   readonly hosts: ReadonlyMap<string, HostStub>;

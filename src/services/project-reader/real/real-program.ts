@@ -282,7 +282,7 @@ export function realProgramOf(definition: unknown, source: string, base: URL, op
   const [{ loaded }, defined] = [settings, services.map((service) => staticVariablesOf(program, service))];
   const variables: Variables = Object.assign({}, inherited, ...defined);
   const addresses = [...defined.flatMap(findAddresses), ...settings.addresses];
-  const sqliteFiles = isFenced ? [] : findSqliteFiles(folders, { ...loaded, ...variables });
+  const sqliteFiles = isFenced && hasMainDatabase(databases) ? [] : findSqliteFiles(folders, { ...loaded, ...variables });
   const replicas = program.replicas === undefined ? describeReplicas({ ...loaded, ...variables }, settings, databases) : [];
   const reserved = [...RESERVED_PORTS, ...[...checkedHosts, ...services].flatMap(({ port }) => port ?? [])];
 
@@ -306,6 +306,7 @@ export function realProgramOf(definition: unknown, source: string, base: URL, op
     services: services.map(realServiceOf),
     databases: servers.map((server) => withCopiedServer(server, copy)),
     setup: [...loadStepsOf(servers, copy), ...setupOf(program, services[0] as Service, launchOf, source)],
+    sqliteFiles,
     faults: given.faults,
     notTested: [...simulatedOnly(program), ...instances.notTested, ...replicas],
     forSqlite: shrinks ? () => realProgramOf(definition, source, base, { ...options, usesSqlite: true }) : undefined,

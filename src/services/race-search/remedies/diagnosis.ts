@@ -44,6 +44,7 @@ export type RaceKind =
   | 'futile wait'
   | 'expired lock'
   | 'shared memory'
+  | 'shared connection'
   | 'not found'
   | 'job claimed twice'
   | 'job before commit'
@@ -281,6 +282,10 @@ export function* diagnose(survey: Survey, conflict: Conflict, solos: readonly Tr
   if (victim !== undefined) return { objection, ...diagnoseDeadlock(victim, [party, other]) };
   const locked = lockFailureIn(trial);
   if (locked !== undefined) return { objection, ...diagnoseLock(locked, [party, other]) };
+  const nested = trial.outcome.steps.find(
+    ({ sqlite, kind, errorCode, isInTransaction }) => sqlite && kind === 'begin' && errorCode && isInTransaction,
+  );
+  if (nested !== undefined) return { objection, party, other, kind: 'shared connection', first: undefined, harmful: nested };
   const poll = blamedPollOf(objection);
   if (poll !== undefined) return { objection, ...diagnoseWait(poll, [party, other]) };
   const sharesMemory = !(cycle?.hasDamage && cycle.opening.kind === 'rw') && (yield* needsOneProcess(survey, conflict));

@@ -270,9 +270,8 @@ function immediateTransaction(diagnosis: Diagnosis, first: ServiceStep, harmful:
   const sqliteSections = (isLocked ? begins.map((step) => ({ ...party, from: step, to: step })) : spans).map((span) =>
     sectionOf(span, [], []),
   );
-  const advice = `${isLocked ? '' : transactionAdvice(spans)}Begin each transaction that writes with this statement (Django and Rails call that the transaction mode, Go \`_txlock\`):`;
-  const caveat = 'Each connection also needs a busy timeout.';
-  return [{ kind: 'immediate-transaction', advice, code: ['BEGIN IMMEDIATE'], caveat, patch: { ...EMPTY_PATCH, sqliteSections } }];
+  const advice = `${isLocked ? '' : transactionAdvice(spans)}Give each connection a busy timeout; Rails before 8 needs a busy handler that sleeps in Ruby instead. Begin each transaction that writes with this statement, which drivers may call the transaction mode:`;
+  return [{ kind: 'immediate-transaction', advice, code: ['BEGIN IMMEDIATE'], patch: { ...EMPTY_PATCH, sqliteSections } }];
 }
 
 /** Those that keep the fewest requests waiting come first. */

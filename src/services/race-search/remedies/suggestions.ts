@@ -184,7 +184,11 @@ function idempotency({ later, harmful }: Terms): Suggestion {
 
 function waitForLock({ earlier, later, first, harmful, objection }: Terms): Suggestion {
   if (first?.isInTransaction) return ['immediate-transaction', `Begin the transaction of ${earlier} with BEGIN IMMEDIATE.`];
-  if (first) return ['close-cursor', `Close the cursor of ${earlier}, or fetch all its rows, before ${later}.`];
+  if (first)
+    return [
+      'close-cursor',
+      `Close the cursor of ${earlier}, or fetch all its rows, before ${later}. If that write depends on the read, run both after BEGIN IMMEDIATE, or the error becomes wrong data.`,
+    ];
   if (harmful?.errorCode === 'SQLITE_LOCKED')
     return ['private-cache', 'Open the database without `cache=shared`, whose locks ignore the timeout.'];
   if (/journal_mode/i.test(harmful?.text ?? ''))
@@ -234,6 +238,7 @@ const SUGGESTIONS: { readonly [kind in RaceKind]: (terms: Terms) => Suggestion }
     'check-again',
     `Repeat ${earlier} in the request that sends ${later}, under one lock, or let a constraint refuse the second write.`,
   ],
+  'shared connection': () => ['request-state', 'Await nothing within a transaction, or hold a mutex around each use of the connection.'],
   'not found': sharedLock,
   'job claimed twice': (terms) => checkResult(terms) ?? atomicClaim(terms),
   'job before commit': ({ earlier, later }) => ['reorder', `Move ${earlier} behind ${later} and its commit.`],

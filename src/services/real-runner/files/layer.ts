@@ -47,6 +47,7 @@ export interface LayerPlan {
   readonly projectFolders: readonly string[];
   /** The real paths of other places that services are likely to use. */
   readonly usualFolders: readonly string[];
+  readonly sqliteFiles?: readonly string[] | undefined;
   /** The only folder in which writes are real: Lightcone's own, with its logs and sockets. */
   readonly sharedFolder: string;
 }
@@ -95,6 +96,7 @@ export class Layer {
     await namespace.mount('-t', 'tmpfs', 'tmpfs', join(folder, 'memory'));
     await this.#chooseMethod();
     await this.#findSilentMounts();
+    for (const path of this.#plan.sqliteFiles ?? []) this.#copies.addDatabase(path);
     if (usesUserNamespace()) this.#copyUnmappedEntries();
     // No overlay can lie on a single file, such as a container's /etc/hosts.
     for (const path of this.#mounts.keys()) if (this.#entryAt(path)?.isFile() === true) this.#copyFile(path);

@@ -12,6 +12,7 @@ import {
   lstatSync,
   lutimesSync,
   mkdirSync,
+  readFileSync,
   readlinkSync,
   type Stats,
   symlinkSync,
@@ -27,6 +28,7 @@ const MOST_PROJECT_BYTES = 256 * 2 ** 20;
 const MOST_OTHER_BYTES = 32 * 2 ** 20;
 const LARGEST_OTHER_FILE = 2 ** 20;
 const LARGEST_TREE = 32 * 2 ** 20;
+const MOST_DATABASE_COPIES = 30;
 const PAGE_BYTES = 4096;
 
 export const entryAt = (path: string): Stats | undefined => attempt(() => lstatSync(path, { throwIfNoEntry: false }));
@@ -69,10 +71,9 @@ export class OwnedCopies {
   }
 
   /** Copies a file or a symbolic link. Returns false if the entry is of another kind, unreadable or too large. */
-  addFile(path: string, stats: Stats): boolean {
+  addFile(path: string, stats: Stats, budget: 'project' | 'other' = this.#isOfProject(path) ? 'project' : 'other'): boolean {
     const copy = this.#root + path;
     if (this.#files.has(path)) return true;
-    const budget = this.#isOfProject(path) ? 'project' : 'other';
     const fits = stats.size <= this.#freeBytes[budget] && (budget === 'project' || stats.size <= LARGEST_OTHER_FILE);
     if (!stats.isSymbolicLink() && !(stats.isFile() && fits && hasAccess(path, constants.R_OK))) return false;
     this.addFolder(dirname(path));
@@ -85,6 +86,26 @@ export class OwnedCopies {
       this.#files.add(path);
     });
     return this.#files.has(path);
+  }
+
+  /**
+   * The developer's server may be writing to this SQLite database, so it is copied until it has stood still meanwhile. A missing journal
+   * gets an empty file, which SQLite ignores, and which hides the later journals of that server.
+   */
+  addDatabase(path: string): void {
+    const stats = entryAt(path);
+    if (stats === undefined || !this.addFile(path, stats, 'project')) return;
+    const stampNow = (): string => [entryAt(path)?.mtimeMs, entryAt(`${path}-wal`)?.mtimeMs].join();
+    for (let copies = 0, stamp = ''; copies < MOST_DATABASE_COPIES && stamp !== stampNow(); copies++) {
+      stamp = stampNow();
+      for (const file of ['-wal', '-journal', '-shm', ''].map((ending) => path + ending)) {
+        const copy = this.#root + file;
+        attempt(() => writeFileSync(copy, attempt(() => readFileSync(file)) ?? ''));
+        attempt(() => chmodSync(copy, stats.mode));
+        adoptOwner(copy, stats);
+        this.#files.add(file);
+      }
+    }
   }
 
   /** Copies a small folder with all that it contains. Returns false if the copy is not complete. */

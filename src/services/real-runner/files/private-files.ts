@@ -33,6 +33,7 @@ export class PrivateFiles {
   temporaryFolder: string | null = null;
   /** The places of the project that have no layer. */
   readOnlyPlaces: readonly string[] = [];
+  readonly #sqliteFiles: RealProgram['sqliteFiles'];
   /** For the data folders of the instances. */
   #scratch = '';
   #namespace: MountNamespace | null = null;
@@ -41,7 +42,8 @@ export class PrivateFiles {
     { readonly changes?: readonly FileChange[]; readonly written?: boolean | 'busy' }
   > | null = null;
 
-  constructor({ services, setup, client }: Pick<RealProgram, 'services' | 'setup' | 'client'>) {
+  constructor({ services, setup, client, sqliteFiles }: Pick<RealProgram, 'services' | 'setup' | 'client' | 'sqliteFiles'>) {
+    this.#sqliteFiles = sqliteFiles;
     const launches = [...services, ...setup, ...(client === undefined ? [] : [client])];
     this.projectFolders = realPathsOf(launches.flatMap((step) => ('command' in step ? step.command.cwd : [])));
   }
@@ -83,7 +85,7 @@ export class PrivateFiles {
     const { projectFolders } = this;
     const usualFolders = realPathsOf([attempt(homedir), dirname(folder), tmpdir(), '/var/tmp', '/var/lib', dirname(process.execPath)]);
     this.#namespace = new MountNamespace(folder);
-    const layer = new Layer(this.#namespace, { folder, projectFolders, usualFolders, sharedFolder });
+    const layer = new Layer(this.#namespace, { folder, projectFolders, usualFolders, sharedFolder, sqliteFiles: this.#sqliteFiles });
     await layer.build();
     const touchesProject = (place: string): boolean =>
       projectFolders.some((each) => isWithin(place, each) || layer.mountOf(each) === place);

@@ -223,7 +223,7 @@ export class Tap {
       return true;
     }
     if (isLate && content.kind !== 'begin') this.lateSteps.set(content.statement, content.text);
-    if (content.kind === 'begin' && content.isInTransaction) {
+    if (content.kind === 'begin' && content.isInTransaction && content.errorCode === undefined) {
       link.transaction = { begin: content };
       return true;
     }

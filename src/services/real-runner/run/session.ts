@@ -165,10 +165,8 @@ export class Session {
     await deployment.start(instances);
     await waiting.rest();
     // A service that has polled a port of its own, such as that of its proxy, is ready only after its next attempt.
-    if (deployment.countOfTcp('AttemptFails') > refusals && deployment.fronts.some((front) => front.listening().length > 1)) {
-      const segments = deployment.countOfTcp('OutSegs');
-      await waiting.sleep(LONGEST_BACKOFF_MS, () => deployment.countOfTcp('OutSegs') > segments);
-    }
+    if (deployment.countOfTcp('AttemptFails') > refusals && deployment.fronts.some((front) => front.listening().length > 1))
+      await waiting.sleep(LONGEST_BACKOFF_MS);
     if (instances === undefined) await waiting.sleep(SETTLE_MS);
     deployment.tap.isStarting = false;
   }

@@ -148,8 +148,10 @@ export class RealStage implements Stage {
   async #findOutWhyNothingMoves(): Promise<void> {
     const instance = this.#session.deployment.fronts.find(({ serving }) => serving.size === 2);
     if (instance === undefined || this.#observations.servesInTurn !== undefined) return;
-    // An event loop serves other requests whenever a request awaits something, but not during a statement of SQLite.
-    if (this.control.steps.at(-1)?.sqlite?.isSynchronous) return;
+    // A hold within SQLite stops an event loop. With the write lock, it may also stop the other threads of Ruby.
+    const [held, { schedule }] = [this.control.steps.findLast(({ isDuringHold }) => !isDuringHold), this.#experiment];
+    const hasWriteLock = held?.isInTransaction || (schedule.kind === 'overlap' && schedule.hold.aim.isBeforeCommit);
+    if (held?.sqlite && (held.sqlite.isSynchronous || (hasWriteLock && !held.sqlite.isOnMainThread))) return;
     let isAnswered = false;
     void sendTo(instance, PROBE, { operation: undefined }).then(() => {
       isAnswered = true;

@@ -119,7 +119,7 @@ export class SqliteProxy {
 
   async #end({ request, asked, origin, sql, hasOpenRead }: Running, staysOpen: boolean): Promise<void> {
     this.#running = null;
-    const sqlite = { isSynchronous: this.#isSynchronous, staysOpen, hasOpenRead };
+    const sqlite = { isOnMainThread: this.#pid !== '0', isSynchronous: this.#isSynchronous, staysOpen, hasOpenRead };
     const content = this.#reader.take(request);
     this.#tap.patcher?.sqliteLock?.after(asked.owner ?? this, shapeOfSql(sql), content.isInTransaction);
     await this.#tap.answer(this.#link, asked, { ...content, ...origin, sqlite });

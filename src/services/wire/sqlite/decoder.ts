@@ -14,6 +14,7 @@ const ERRORS: { readonly [code: number]: readonly [name: string, message: string
 };
 /** The extended codes for a primary key, a unique index and a rowid. */
 const DUPLICATES = [1555, 2067, 2579];
+const TEMPORARY_DDL = /^\s*(?:(create)\s+temp\w*|drop)\s+\w+\s+(?:if\s+(?:not\s+)?exists\s+)?(?:temp\.)?"?(\w+)"?(?:\s+as\s(.*))?/is;
 
 const everyFourth = (fields: Values, first: number): Values => fields.filter((_, i) => i % 4 === first);
 
@@ -30,11 +31,23 @@ function originsOf({ uses, derivedNames }: Statement, sql: string, row: Values):
 
 export class SqliteDecoder implements Decoder {
   #running: { readonly execution: SqlExecution; readonly sql: string; row: Values } | null = null;
+  /** The names of its temporary objects, which no other connection sees. */
+  readonly #temporary = new Set<string>();
+
+  #read(sql: string): readonly Statement[] {
+    const [, created, name = '', query = ''] = TEMPORARY_DDL.exec(sql) ?? [];
+    // A view reads shared tables.
+    if (created && !/\sview\s/i.test(sql)) this.#temporary.add(name.toLowerCase());
+    const isShared = (table: string): boolean => !this.#temporary.has(table.toLowerCase().replace(/^temp\./, ''));
+    return readSqlite(isShared(name) ? sql : query).map((each) =>
+      Object.assign(each, { uses: each.uses.filter((use) => isShared(use.name)) }),
+    );
+  }
 
   sent(message: Buffer): readonly Exchange[] {
     const [text, expanded] = readSqliteMessage(message).fields;
     const { sql, ...parameters } = readParameters(text ?? '', expanded ?? '');
-    this.#running = { execution: new SqlExecution(sql, readSqlite(sql), parameters), sql, row: [] };
+    this.#running = { execution: new SqlExecution(sql, this.#read(sql), parameters), sql, row: [] };
     return [this.#running.execution.exchange];
   }
 
