@@ -167,6 +167,13 @@ static void on_begin(struct connection *connection, void *statement, const char 
 }
 
 static int on_trace(unsigned event, struct connection *connection, void *statement, const char *sql) {
+  // A write without text comes from `sqlite3_blob_open`.
+  if (event == TRACE_ROW && !connection->statement && !connection->sqlite->sql(statement) &&
+      !connection->sqlite->stmt_readonly(statement)) {
+    begin_message('U');
+    add_text(connection->sqlite->db_filename(connection->database, "main"));
+    ask(connection);
+  }
   if (connection->is_in_hook || (event != TRACE_BEGIN && statement != connection->statement)) return 0;
   // A virtual table reads its settings while another statement is prepared. Only SQLite itself quotes a schema in this way.
   if (event == TRACE_BEGIN && strstr(sql, " 'main'.")) return 0;

@@ -112,8 +112,11 @@ it('a copy of SQLite that is not reached gives no pass', async () => {
   expect(gaps).toContainEqual(expect.stringContaining('SQLite (shop.data), but their copy of SQLite cannot be reached'));
 });
 
-it('a service that replaces the trace hook gives no pass', async () => {
-  const { gaps } = await searchOn(python('db.set_trace_callback(len)', "sql('UPDATE stock SET amount = amount - 1')"));
+it.for([
+  ['a replaced trace hook', "db.set_trace_callback(len); sql('UPDATE stock SET amount = amount - 1')"],
+  ['a blob', "db.blobopen('sales', 'n', 1).write(b'b')"],
+])('a write that %s hides gives no pass, even beside a seen write', async ([, write = '']) => {
+  const { gaps } = await searchOn(python("sql('INSERT INTO sales VALUES (?)', [b'a'])", write), 'CREATE TABLE sales (n)');
   expect(gaps).toContainEqual(expect.stringContaining('without a statement that was seen'));
 });
 

@@ -22,6 +22,10 @@ export class StoredCode {
     this.#byName = groupBy(objects, ({ store, name }) => `${store} ${name}`);
   }
 
+  hasTable(store: string, name: string): boolean {
+    return this.#byName.has(`${store} ${name.toLowerCase()}`);
+  }
+
   /** The tables and routines that a body names, and the triggers that it may fire. */
   #parse({ store, body }: Pick<StoredObject, 'store' | 'body'>) {
     return [...body.toLowerCase().replace(/["`]/g, '').matchAll(MENTION)].flatMap(([, verb, name = '']) =>

@@ -66,8 +66,9 @@ export async function compare(
     return {
       ...result,
       findings: result.findings.map(withRun),
-      gaps: [...result.gaps, ...limits.gaps],
-      notTested: [...result.notTested, ...limits.notTested],
+      // Data that is not compared explains the other gaps.
+      gaps: [...new Set([...session.fileReview.sqliteGaps, ...result.gaps, ...limits.gaps])],
+      notTested: [...result.notTested, ...limits.notTested, ...limits.describeMissedTables(recorded)],
       generalLimits: [...limits.general, ...(result.generalLimits ?? [])],
       servers: [...Array.from(deployment.servers.values(), ({ label }) => label), ...(deployment.sqlite.isCompared ? ['SQLite'] : [])],
     };

@@ -2,7 +2,7 @@
 
 import { basename, dirname } from 'node:path';
 import { plural } from '../../verdicts/report/index.ts';
-import type { Experiment, Outcome, Runner } from '../experiments/index.ts';
+import type { Experiment, Outcome, RecordedOperations, Runner } from '../experiments/index.ts';
 import { hasHeldDriver } from '../experiments/index.ts';
 import { oneLine } from '../wire/index.ts';
 import { shownPath } from './files/change-tracker.ts';
@@ -17,8 +17,6 @@ const ONE_PROCESS =
   'a second process: the only process waits for each statement of SQLite, which keeps its requests apart; if production has more processes, give it two `nodes`';
 const ONE_CONNECTION =
   'some orders of statements, because the requests wait for one connection to SQLite or for a lock in the service; two `nodes` reach all orders, but also those that only two processes have';
-
-const isSqliteFile = (path: string): boolean => /\.(sqlite3?|db)$/.test(path) && !path.startsWith('/usr/');
 
 export function listed(items: Iterable<string>): string {
   const all = [...items];
@@ -49,6 +47,7 @@ const NAME_SETS = [
   'sqliteGaps',
   'sqliteLimits',
   'reusedIds',
+  'changedTables',
   'cacheFolders',
   'unreadablePeers',
   'doubtfulPolls',
@@ -101,6 +100,7 @@ export class Limits {
     stalledPairs: new Set<string>(),
     movedPairs: new Set<string>(),
     separatedPairs: new Set<string>(),
+    changedTables: new Set<string>(),
     sqliteLimits: new Set<string>(),
     heldWorkers: new Set<string>(),
     overlappingWorkers: new Set<string>(),
@@ -128,6 +128,7 @@ export class Limits {
   observe(experiment: Experiment, outcome: Outcome): void {
     const [{ calls, schedule }, { hit, loginLock }] = [experiment, outcome];
     this.#observeErrors(experiment, outcome);
+    for (const { table } of outcome.changes) this.#seen.changedTables.add(table);
     this.#isRateLimited ||= outcome.answers.some(({ status }) => status === 429);
     for (const { id, operation } of calls) {
       const answer = outcome.answers.find((each) => each.id === id);
@@ -155,14 +156,12 @@ export class Limits {
 
   get ofSession(): SessionLimits {
     const { deployment, outside, waiting, fileReview } = this.#session;
-    const { tap, instances, sqlite } = deployment;
-    const files = instances.flatMap(({ machine }) => machine.view?.filesOpenForUpdate() ?? []);
-    const sqliteFiles = [...files.filter(isSqliteFile), ...fileReview.sqliteFiles, ...sqlite.doubts.unexplained];
+    const { tap, sqlite } = deployment;
     return {
       errors: this.#errors,
       names: {
         ...this.#seen,
-        sqliteGaps: new Set(sqliteFiles.flatMap((path) => sqlite.describeGap(path) ?? [])),
+        sqliteGaps: fileReview.sqliteGaps,
         reusedIds: sqlite.doubts.reusedIds,
         cacheFolders: new Set([...deployment.fileStates.caches.keys()].map((path) => basename(dirname(shownPath(path))))),
         unreadablePeers: tap.unreadable,
@@ -201,6 +200,16 @@ export class Limits {
       ...[...unreadablePeers].map((peer) => `some traffic to ${peer} could not be read, and its connections were closed`),
       ...(uneven.length > 0 ? [`${listed(uneven)} succeeded on one worker and only failed on another: run with --parallel 1`] : []),
     ];
+  }
+
+  /** A branch that depends on the size of a new id is not taken once the counters are moved. */
+  describeMissedTables(recorded: RecordedOperations | undefined): readonly string[] {
+    const { succeeded, changedTables } = joinNames([this.ofSession, ...this.ofOtherSessions]);
+    const tables = new Set(recorded?.operations.flatMap(({ name, places = [] }) => (succeeded.has(name) ? places : [])));
+    const missed = [...tables].filter((table) => !changedTables.has(table) && this.#session.storedCode.hasTable('sqlite', table));
+    return missed.length === 0
+      ? []
+      : [`${listed(missed)}, which the recording has changed but no experiment has; the code may depend on the time, or on small ids`];
   }
 
   get general(): readonly string[] {

@@ -28,6 +28,8 @@ export interface TableSchema {
 export interface TableDump extends TableSchema {
   /** One row in each line. Its cells are the rowid and then the columns, separated by commas. */
   readonly text: string;
+  /** Of its pages and columns, if the pages are known. */
+  readonly digest?: string | undefined;
 }
 
 export interface Dump {
@@ -90,7 +92,13 @@ function readText(connection: SqlConnection, table: TableSchema): string {
   }
 }
 
-export function readDump(connection: SqlConnection, previous: Dump, limits = LIMITS): Dump {
+/** A table whose `digestOf` is as in `previous` is not read again. */
+export function readDump(
+  connection: SqlConnection,
+  previous: Dump,
+  limits = LIMITS,
+  digestOf?: (table: TableSchema) => string | undefined,
+): Dump {
   const bytes = Number(connection.pragma('page_count')) * Number(connection.pragma('page_size'));
   checkSize('an SQLite database', Math.ceil(bytes / 2 ** 20), limits.megabytes, 'MB');
   const definitions = connection.texts('SELECT sql FROM main.sqlite_schema WHERE sql IS NOT NULL ORDER BY name');
@@ -101,11 +109,12 @@ export function readDump(connection: SqlConnection, previous: Dump, limits = LIM
     Number(connection.texts(`SELECT count(*) || '' FROM main.${quoteName(name)} NOT INDEXED`)[0]);
   const rows = tables.reduce((sum, table) => sum + (table.kind === 'table' ? countRows(table) : 0), 0);
   checkSize('an SQLite database', rows, limits.rows, 'rows');
-  return {
-    schema,
-    encoding: String(connection.pragma('encoding')),
-    tables: tables.map((table) => ({ ...table, text: readText(connection, table) })),
+  const known = new Map(previous.tables.map(({ digest, text }) => [digest, text]));
+  const dumpOf = (table: TableSchema): TableDump => {
+    const digest = digestOf?.(table);
+    return { ...table, digest, text: (digest && known.get(digest)) ?? readText(connection, table) };
   };
+  return { schema, encoding: String(connection.pragma('encoding')), tables: tables.map(dumpOf) };
 }
 
 export const linesOf = (table: TableDump | undefined): string[] => (table === undefined || table.text === '' ? [] : table.text.split('\n'));

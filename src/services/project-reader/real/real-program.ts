@@ -270,13 +270,8 @@ export function realProgramOf(definition: unknown, source: string, base: URL, op
   const setupFolders = (setupSteps?.steps ?? []).flatMap((step) => (step.kind === 'command' ? (step.cwd ?? []) : []));
   const folders = [...services.map(({ start }) => start.cwd), ...setupFolders];
   const ofCode = [...new Set(folders)].map((folder) => findLoadedFiles(folder));
-  const envFiles = [
-    ...new Set([
-      ...folders.flatMap(envFilesAround),
-      ...envFilesOf(program),
-      ...ofCode.flatMap(({ paths }) => paths.filter(isFile).map((path) => resolve(path))),
-    ]),
-  ];
+  const loadedByCode = ofCode.flatMap(({ paths }) => paths.filter(isFile).map((path) => resolve(path)));
+  const envFiles = [...new Set([...folders.flatMap(envFilesAround), ...envFilesOf(program), ...loadedByCode])];
   const inherited = inheritedVariables(process.env);
   const settings = readOwnSettings(folders, envFiles, inherited);
   const [{ loaded }, defined] = [settings, services.map((service) => staticVariablesOf(program, service))];

@@ -47,7 +47,7 @@ export class EffectReader {
 
   /** If the rows cannot be read, the statements still name the tables. */
   async #readChanges(steps: readonly ServiceStep[]): Promise<Omit<Observed, 'mail'>> {
-    if (steps.length === 0 && this.#hasRead) return NOTHING;
+    if (steps.length === 0 && this.#hasRead && !this.#session.deployment.sqlite.isCompared) return NOTHING;
     this.#hasRead = true;
     try {
       const changes = await (this.#session.contents as Contents).takeChanges(MOST_WRITES);

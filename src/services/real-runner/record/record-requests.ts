@@ -93,6 +93,8 @@ async function record(session: Session, options: RecordOptions, failures: readon
     const problem = await Promise.race([ending, ...(client === null ? [] : [runClient(session, client, url)])]);
     await (ended.aborted ? within(recorder.collectLateWork(), LAST_TURN_MS, () => undefined) : recorder.collectLateWork());
     await session.handOverClientFiles();
+    session.fileReview.noteSqliteFiles(await deployment.fileStates.changesSince('first').catch(() => []));
+    for (const gap of session.fileReview.sqliteGaps) options.onNotice?.(`A search will give no pass, because ${gap}.`);
     const refused = (await findRefusals(deployment.instances)).map(describeRefusal);
     const usesRedis = deployment.usedDatabases.has('redis') || deployment.databasesOfSetup.has('redis');
     options.onDone({ ...resultNow(problem), refused, usesRedis, hasFailed: session.signal.aborted });

@@ -5,6 +5,7 @@ import { attempt } from '../../../base/node/attempt.ts';
 import { type Experiment, keyOfStart, type Outcome } from '../../experiments/index.ts';
 import { isLog } from '../files/caches.ts';
 import { shownPath } from '../files/change-tracker.ts';
+import type { FileChange } from '../files/snapshots.ts';
 import { CacheTrials } from './cache-trials.ts';
 import type { Deployment } from './deployment.ts';
 
@@ -40,7 +41,7 @@ function findServerError({ prefix, calls, schedule, start }: Experiment, { prefi
 
 export class FileReview {
   /** The SQLite databases that experiments have changed, and that no store puts back. */
-  readonly sqliteFiles = new Set<string>();
+  readonly #sqliteFiles = new Set<string>();
   readonly #deployment: Deployment;
   readonly #cacheTrials: CacheTrials;
   readonly #examinedErrors = new Set<string>();
@@ -57,12 +58,26 @@ export class FileReview {
     this.#onNotice = onNotice;
   }
 
+  noteSqliteFiles(changes: readonly FileChange[]): void {
+    const { files, sqlite } = this.#deployment;
+    for (const path of changes.flatMap((change) => (change.kind === 'file' ? shownPath(change.path).replace(/-wal$/, '') : [])))
+      if (sqlite.paths.includes(path) || attempt(() => isSqlite(files.root + path)) === true) this.#sqliteFiles.add(path);
+  }
+
+  /** Why data in SQLite is not compared. An encrypted file is known only by its name. */
+  get sqliteGaps(): ReadonlySet<string> {
+    const { instances, sqlite } = this.#deployment;
+    const open = instances
+      .flatMap(({ machine }) => machine.view?.filesOpenForUpdate() ?? [])
+      .filter((path) => /\.(sqlite3?|db)$/.test(path));
+    return new Set([...open, ...this.#sqliteFiles, ...sqlite.doubts.unexplained].flatMap((path) => sqlite.describeGap(path) ?? []));
+  }
+
   /** `hasStarted`: an instance was started again during the experiment, and may need the files that it made then. */
   async review(experiment: Experiment, outcome: Outcome, hasStarted: boolean): Promise<FileVerdict> {
-    const { fileStates, files, isClientFront, sqlite } = this.#deployment;
+    const { fileStates, isClientFront } = this.#deployment;
     const changes = await fileStates.changesSince('checkpoint');
-    for (const path of changes.flatMap((change) => (change.kind === 'file' ? shownPath(change.path).replace(/-wal$/, '') : [])))
-      if (sqlite.paths.includes(path) || attempt(() => isSqlite(files.root + path)) === true) this.sqliteFiles.add(path);
+    this.noteSqliteFiles(changes);
     const written = this.#hasCountedFiles ? changes : await fileStates.changesSince('original');
     this.#hasCountedFiles = true;
     const example = written.length > MANY_FILES ? written[written.length >> 1] : undefined;

@@ -13,7 +13,7 @@ import type { SqliteProxy } from './sqlite-proxy.ts';
 const UNREACHABLE =
   'their copy of SQLite cannot be reached, as in a static program or a driver in pure Go or WebAssembly: use a driver that links libsqlite3, or search on PostgreSQL or MySQL';
 const UNSEEN =
-  'its rows have changed without a statement that was seen: switch off the tracing of SQL in the driver, and let no other program write';
+  'its rows have changed without a statement that was seen: switch off the tracing of SQL in the driver, and write blobs with UPDATE';
 /** How long a running write is waited for, before the other statements may go on. */
 const WRITE_WAIT_MS = 20;
 

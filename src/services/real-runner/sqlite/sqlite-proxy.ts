@@ -79,6 +79,7 @@ export class SqliteProxy {
     if (!this.#reader.isReadable) throw new Error('the decoder has failed');
     if (kind === 'R' || kind === 'S') return '';
     if (kind === 'F') await this.#databases.noteOpened(String(fields[0]));
+    else if (kind === 'U') this.#databases.doubts.unexplained.add(String(fields[0]));
     else if (kind === 'B') await this.#begin(message, fields);
     else {
       const running = this.#running as Running;

@@ -2,6 +2,7 @@
  * The messages of `native/sqlite.c`. Each has its size, a letter and fields. A field has a type of SQLite, a size and bytes.
  *
  *     F  path                                               a database file was opened for writing
+ *     U  path                                               the file is written without a statement
  *     B  text, text with values, may write, pid, open read  a statement begins; the pid is 0 outside the main thread
  *     R  name, table, column and value of each field        one of its first rows; it awaits no reply
  *     S                                                     it is prepared again, and has no `E` if that fails; it awaits no reply
