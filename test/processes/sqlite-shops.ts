@@ -73,7 +73,7 @@ end
     'app/controllers/items_controller.rb': `class ItemsController < ActionController::API
   def buy
     item = Item.find(1)
-    item.${isFixed ? 'decrement!(:stock)' : 'update!(stock: item.stock - 1)'}
+    item.${isFixed ? 'decrement!(:stock)' : 'update_column(:stock, item.stock - 1)'}
     render json: {}
   end
 end
