@@ -1,6 +1,7 @@
 /** A lost update gets its two lines with each driver. All statements are prepared, and pass through a database class. */
 import { chmodSync, existsSync, globSync } from 'node:fs';
 import { basename } from 'node:path';
+import { DatabaseSync } from 'node:sqlite';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { whyNoFence } from '../../src/services/real-runner/index.ts';
 import { LOST_UPDATE, programIn, STOCK, search, service, shop, writeProject } from './projects.ts';
@@ -44,7 +45,8 @@ const java = (driver: string, url: string): Project => ({
   files: {
     'src/main/java/shop/Db.java': `package shop; class Db { static int run(String sql) {
   try (var connection = java.sql.DriverManager.getConnection("${url}"); var statement = connection.prepareStatement(sql)) {
-    return statement.execute() && statement.getResultSet().next() ? statement.getResultSet().getInt(1) : 0;
+    var rows = statement.execute() ? statement.getResultSet() : null;
+    return rows != null && rows.next() ? rows.getInt(1) : 0;
   } catch (Exception error) { throw new RuntimeException(error); } } }`,
     'src/main/java/shop/Till.java': `package shop; class Till { static void buy() {
   int amount = Db.run("SELECT amount FROM stock");
@@ -59,7 +61,11 @@ const java = (driver: string, url: string): Project => ({
 async function searchLines({ command, files }: Project, database = 'postgres') {
   const folder = writeProject({ ...files, 'schema.sql': STOCK });
   const env = database === 'postgres' ? { PGSSLMODE: 'require' } : {};
-  const program = programIn(folder, { command, env, databases: [database], setup: shop.setup, operations: shop.operations });
+  const file = new DatabaseSync(`${folder}/shop.db`);
+  file.exec(STOCK);
+  file.close();
+  const server = database === 'sqlite' ? {} : { databases: [database], setup: shop.setup };
+  const program = programIn(folder, { command, env, nodes: 2, ...server, operations: shop.operations });
   const notices: string[] = [];
   const databases = program.databases.map((each) => ({ ...each, needsTls: database === 'postgres' }));
   const { findings } = await search({ ...program, databases }, { keepGoing: false, onNotice: (text) => notices.push(text) });
@@ -68,6 +74,7 @@ async function searchLines({ command, files }: Project, database = 'postgres') {
 }
 
 const [PG_JAR, MARIADB_JAR] = ['/usr/share/java/postgresql.jar', '/usr/share/java/mariadb-java-client.jar'];
+const SQLITE_JAR = '/usr/share/java/sqlite-jdbc.jar';
 const PHP_ON_POSTGRES = php("'pgsql:', null, null");
 const DRIVERS = [
   ['till.php', 'postgres', '/usr/lib/php/*/pdo_pgsql.so', PHP_ON_POSTGRES],
@@ -81,6 +88,14 @@ const DRIVERS = [
   ],
   ['Till.java', 'postgres', PG_JAR, java(PG_JAR, 'jdbc:postgresql://127.0.0.1/app?sslmode=require&prepareThreshold=-1')],
   ['Till.java', 'mysql', MARIADB_JAR, java(MARIADB_JAR, 'jdbc:mariadb://127.0.0.1/app?user=app&useServerPrepStmts=true')],
+  ['till.php', 'sqlite', '/usr/lib/php/*/pdo_sqlite.so', php("'sqlite:shop.db', null, null")],
+  [
+    'till.rb',
+    'sqlite',
+    '/usr/share/doc/ruby-sqlite3',
+    ruby('sqlite3', "SQLite3::Database.new('shop.db', results_as_hash: true).execute(sql)"),
+  ],
+  ['Till.java', 'sqlite', SQLITE_JAR, java(SQLITE_JAR, 'jdbc:sqlite:shop.db')],
 ] as const;
 
 describe.skipIf(whyNoFence() !== null)('source lines (needs namespaces; PostgreSQL uses TLS)', () => {
