@@ -1,10 +1,10 @@
-/** The preloads note the stack of a statement. source-lines.campaign.ts has whole searches with real drivers. */
+/** The preloads note the stack of a statement. test/processes/source-lines.campaign.ts has whole searches with real drivers. */
 import { execSync } from 'node:child_process';
 import { relative, resolve } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { findBinary } from '../../src/clusters/adapters/index.ts';
-import { Sources } from '../../src/services/real-runner/sources/sources.ts';
-import { writeProject } from './projects.ts';
+import { writeProject } from '../../../../test/processes/projects.ts';
+import { findBinary } from '../../../clusters/adapters/index.ts';
+import { Sources } from './sources.ts';
 
 const lacks = (binary: string): boolean => findBinary({ binary, package: binary }) === null;
 
