@@ -67,7 +67,8 @@ it('BEGIN IMMEDIATE passes, with a full-text index, a trigger and rowids to put 
   const schema = `${WAL} CREATE VIRTUAL TABLE words USING fts5 (text); CREATE TABLE sales (sale_no INTEGER PRIMARY KEY, rest);
     CREATE TRIGGER sold AFTER UPDATE ON stock BEGIN INSERT INTO words VALUES ('sold'); END`;
   const log = "sql('INSERT INTO sales (rest) VALUES (?)', [amount])";
-  expect(summaryOf(await searchOn(python("sql('BEGIN IMMEDIATE')", READ, WRITE, "sql('COMMIT')", log), schema))).toEqual([]);
+  const result = await searchOn(python("sql('BEGIN IMMEDIATE')", READ, WRITE, "sql('COMMIT')", log), schema);
+  expect([...summaryOf(result), ...result.notTested]).toEqual([]);
 });
 
 it.for(['', WAL])('a deferred transaction finds the database locked, although the calls share no row (%s)', async (mode) => {

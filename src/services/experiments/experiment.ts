@@ -213,6 +213,8 @@ export interface ServiceStep extends Aim {
     readonly isOnMainThread: boolean;
     /** That thread has an event loop. */
     readonly isSynchronous: boolean;
+    /** Its connection may have a lock after it. */
+    readonly keepsLock: boolean;
     /** The next statement began before its last row. */
     readonly staysOpen: boolean;
     /** It writes while such a statement is still open. */

@@ -227,10 +227,7 @@ export const isSimulatedSqlite = ({ peer, sqlite }: ServiceStep): boolean => pee
 
 /** Whether a hold within SQLite has also stopped the other call, because the calls share a thread or a connection. */
 export const hasHeldDriver = ({ hit, wasBlocked, steps }: Outcome): boolean =>
-  hit?.step.sqlite !== undefined &&
-  wasBlocked &&
-  !hit.step.isInTransaction &&
-  !steps.some(({ sqlite, isDuringHold }) => sqlite && isDuringHold);
+  hit?.step.sqlite?.keepsLock === false && wasBlocked && !steps.some(({ sqlite, isDuringHold }) => sqlite && isDuringHold);
 
 /** For the simulator. */
 export function sqliteStep(sql: string, isInTransaction: boolean): StepContent {

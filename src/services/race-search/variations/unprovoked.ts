@@ -43,8 +43,7 @@ function resultOf({ experiment, outcome }: Trial, { write }: Decision, isRivalWo
   const writers = new Set(outcome.steps.filter(isWrite).map((step) => calls.get(step)));
   if (!isRivalWorking && !outcome.wasBlocked && !writers.has(String(experiment.calls[1]?.id))) return 'idle-rival';
   // Another user or value would wait for SQLite just the same.
-  const isKeptApart =
-    outcome.wasBlocked && (outcome.hit.step.sqlite === undefined || !(hasHeldDriver(outcome) || outcome.hit.step.isInTransaction));
+  const isKeptApart = outcome.wasBlocked && !hasHeldDriver(outcome) && !outcome.hit.step.sqlite?.keepsLock;
   if (isKeptApart || writers.size < 2 || outcome.answers.some(({ ok }) => !ok)) return 'stopped';
   return write.access.insert === 'plain' ? 'appended' : 'written';
 }

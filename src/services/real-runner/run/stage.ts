@@ -149,9 +149,8 @@ export class RealStage implements Stage {
     const instance = this.#session.deployment.fronts.find(({ serving }) => serving.size === 2);
     if (instance === undefined || this.#observations.servesInTurn !== undefined) return;
     // A hold within SQLite stops an event loop. With the write lock, it may also stop the other threads of Ruby.
-    const [held, { schedule }] = [this.control.steps.findLast(({ isDuringHold }) => !isDuringHold), this.#experiment];
-    const hasWriteLock = held?.isInTransaction || (schedule.kind === 'overlap' && schedule.hold.aim.isBeforeCommit);
-    if (held?.sqlite && (held.sqlite.isSynchronous || (hasWriteLock && !held.sqlite.isOnMainThread))) return;
+    const held = this.control.steps.findLast(({ isDuringHold }) => !isDuringHold)?.sqlite;
+    if (held?.isSynchronous || (held?.keepsLock && !held.isOnMainThread)) return;
     let isAnswered = false;
     void sendTo(instance, PROBE, { operation: undefined }).then(() => {
       isAnswered = true;

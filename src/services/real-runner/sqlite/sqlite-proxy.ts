@@ -86,7 +86,7 @@ export class SqliteProxy {
       const [result, , , isInTransaction, staysOpen] = fields;
       const hasCommitted = [result, isInTransaction, staysOpen].every((field) => field === '0');
       if (hasCommitted && this.#tap.control.delaysCommit(running.request)) return REPLIES.keepWriteLock;
-      await this.#end(running, staysOpen === '1');
+      await this.#end(running, staysOpen === '1', kind === 'L' || isInTransaction === '1' || staysOpen === '1');
     }
     return REPLIES.goOn;
   }
@@ -118,9 +118,9 @@ export class SqliteProxy {
     };
   }
 
-  async #end({ request, asked, origin, sql, hasOpenRead }: Running, staysOpen: boolean): Promise<void> {
+  async #end({ request, asked, origin, sql, hasOpenRead }: Running, staysOpen: boolean, keepsLock: boolean): Promise<void> {
     this.#running = null;
-    const sqlite = { isOnMainThread: this.#pid !== '0', isSynchronous: this.#isSynchronous, staysOpen, hasOpenRead };
+    const sqlite = { isOnMainThread: this.#pid !== '0', isSynchronous: this.#isSynchronous, keepsLock, staysOpen, hasOpenRead };
     const content = this.#reader.take(request);
     this.#tap.patcher?.sqliteLock?.after(asked.owner ?? this, shapeOfSql(sql), content.isInTransaction);
     await this.#tap.answer(this.#link, asked, { ...content, ...origin, sqlite });
