@@ -1,7 +1,8 @@
 /** The SQLite databases of one session: which files the services have opened, and why others cannot be compared. */
-import { copyFileSync, existsSync } from 'node:fs';
+import { copyFileSync, existsSync, statfsSync, statSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { attempt } from '../../../base/node/attempt.ts';
 import { buildPreload } from '../../../base/node/native-code.ts';
 import { type SqliteDoubts, SqliteFileStore } from '../../database-changes/index.ts';
 import type { Access } from '../../wire/index.ts';
@@ -69,7 +70,11 @@ export class SqliteDatabases {
   describeGap(path: string): string | null {
     const reason =
       this.#problems.get(path) ?? (this.doubts.unexplained.has(path) ? UNSEEN : this.paths.includes(path) ? null : this.#whyUnreachable);
-    return reason && `the services keep data in SQLite (${basename(path)}), but ${reason}`;
+    // A file that cannot be copied into the layer is opened read-only, and so is never reported.
+    const lacksRoom = attempt(() => statfsSync(this.#folder).bavail * statfsSync(this.#folder).bsize < statSync(path).size);
+    return (
+      reason && `the services keep data in SQLite (${basename(path)}), but ${lacksRoom ? 'TMPDIR has no room for its copies' : reason}`
+    );
   }
 
   get isCompared(): boolean {

@@ -1,0 +1,89 @@
+/** SQLite on real processes: the variants of `sqlite.ci.ts`. */
+
+import { execSync } from 'node:child_process';
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
+import { DatabaseSync } from 'node:sqlite';
+import { expect, it, onTestFinished, vi } from 'vitest';
+import { programIn, STOCK, search, shop, writeProject } from './projects.ts';
+
+import { node, python, READ, searchOn, summaryOf, WAL, WRITE } from './sqlite-services.ts';
+
+it.for(['', WAL])('a deferred transaction finds the database locked, although the calls share no row (%s)', async (mode) => {
+  const service = python("sql('BEGIN')", READ, "sql('INSERT INTO sales VALUES (1)')", "sql('COMMIT')");
+  expect(summaryOf(await searchOn(service, `${mode} CREATE TABLE sales (n)`, { remedies: true }))).toEqual([
+    'error:buy+buy, locked database, immediate-transaction works',
+  ]);
+});
+
+it('a write beside an open cursor finds the database locked', async () => {
+  const service = python("rows = db.execute('SELECT * FROM stock')", "sql('UPDATE stock SET amount = amount - 1')");
+  expect(summaryOf(await searchOn(service, WAL))).toEqual(['error:buy+buy, locked database, close-cursor not-tried']);
+});
+
+it('a unique index is tried against a duplicate', async () => {
+  const service = python(`if not sql('SELECT 1 FROM sales WHERE code = ?', ['a']): sql('INSERT INTO sales (code) VALUES (?)', ['a'])`);
+  const result = await searchOn(service, 'CREATE TABLE sales (id INTEGER PRIMARY KEY AUTOINCREMENT, code)', { remedies: true });
+  expect(summaryOf(result)).toEqual(['race:buy+buy:sales, check-then-insert, unique-index works']);
+});
+
+it.for([
+  ['a second process', '', 2],
+  ['an await', 'await new Promise((resolve) => setTimeout(resolve, 20))', 1],
+] as const)('a synchronous driver races with %s', async ([, between, nodes]) => {
+  expect(summaryOf(await searchOn(node(between), '', { nodes }))).toEqual([expect.stringContaining('race:buy+buy:stock, lost update')]);
+});
+
+it.for([
+  ['a replaced trace hook', "db.set_trace_callback(len); sql('UPDATE stock SET amount = amount - 1')"],
+  ['a blob', "db.blobopen('sales', 'n', 1).write(b'b')"],
+])('a write that %s hides gives no pass, even beside a seen write', async ([, write = '']) => {
+  const { gaps } = await searchOn(python("sql('INSERT INTO sales VALUES (?)', [b'a'])", write), 'CREATE TABLE sales (n)');
+  expect(gaps).toContainEqual(expect.stringContaining('without a statement that was seen'));
+});
+
+it("what the developer's own server writes during a search stays out of the copy", async () => {
+  const { command, text } = python("assert sql('SELECT * FROM stock') == [(1, 100)]", "sql('INSERT INTO sales VALUES (1)')");
+  const folder = writeProject({ 'server.py': text });
+  const own = new DatabaseSync(join(folder, 'shop.data'));
+  own.exec(`${WAL} ${STOCK} CREATE TABLE sales (n)`);
+  const prepare = () => own.exec('UPDATE stock SET amount = 5');
+  const result = await search(programIn(folder, { command, nodes: 1, prepare, operations: shop.operations }), { quick: true });
+  own.close();
+  expect(summaryOf(result)).toEqual([]);
+});
+
+it('a transaction that awaits on a shared connection is named as the cause', async () => {
+  const service = node(
+    "try { db.exec('BEGIN'); } catch { return response.writeHead(500).end(); } await new Promise((resolve) => setTimeout(resolve, 20)); db.exec('COMMIT')",
+  );
+  expect(summaryOf(await searchOn(service))).toEqual(['error:buy+buy, shared connection, request-state not-tried']);
+});
+
+it.for(['off', 'on'])('a server that takes one request at a time gives no pass (transaction %s)', async (transaction) => {
+  const service = transaction === 'on' ? python("sql('BEGIN')", READ, WRITE, "sql('COMMIT')") : python(READ, WRITE);
+  const { gaps } = await searchOn({ ...service, text: service.text.replace('Threading', '') });
+  expect(gaps).toEqual([expect.stringContaining('serves one at a time')]);
+});
+
+const ARCHIVE = '/usr/lib/x86_64-linux-gnu/libsqlite3.a';
+
+it.skipIf(!existsSync(ARCHIVE))('a copy of SQLite without symbols is reached (needs libsqlite3-dev on x86-64)', async () => {
+  const folder = writeProject({
+    'buy.c': `#include <sqlite3.h>
+int keep(void *sql, int n, char **values, char **names) { *(char **)sql = sqlite3_mprintf("UPDATE stock SET amount = %s - 1", *values); return 0; }
+int main() { sqlite3 *db; char *sql; sqlite3_open("shop.data", &db); sqlite3_busy_timeout(db, 30000);
+  return sqlite3_exec(db, "SELECT amount FROM stock", keep, &sql, 0) || sqlite3_exec(db, sql, 0, 0, 0); }`,
+  });
+  execSync(`cc -s buy.c ${ARCHIVE} -lm -o buy`, { cwd: folder });
+  const result = await searchOn(python(`assert os.system('${folder}/buy') == 0`));
+  expect(summaryOf(result)).toEqual([expect.stringContaining('race:buy+buy:stock, lost update')]);
+});
+
+it('without a compiler the service runs, and the verdict says what to install', async () => {
+  const folder = writeProject({});
+  execSync('ln -s /usr/bin/* . && rm -f cc gcc clang', { cwd: folder });
+  vi.stubEnv('PATH', folder).stubEnv('XDG_CACHE_HOME', folder);
+  onTestFinished(() => void vi.unstubAllEnvs());
+  expect((await searchOn(node(''))).gaps[0]).toContain('SQLite (shop.data), but no C compiler is installed (Debian: apt-get install');
+});
