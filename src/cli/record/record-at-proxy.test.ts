@@ -31,7 +31,7 @@ async function record(path: string, entries: readonly Entry[], isFresh = false, 
   const io: Partial<RecordJob['io']> = { out: (line) => void lines.push(line), signal: new AbortController().signal, reportWidth: 1000 };
   const job: RecordJob = {
     file: 'program.mjs',
-    program: { databases: [{ kind: 'postgres' }] } as RecordJob['program'],
+    program: { databases: [{ kind: 'postgres' }] } as unknown as RecordJob['program'],
     path,
     takenNames: [],
     skip: [],

@@ -4,7 +4,6 @@
  */
 
 import { setImmediate as nextTurn } from 'node:timers/promises';
-import { SQLITE } from '../../experiments/index.ts';
 import { LONGEST_POLL_PAUSE_MS } from '../network/polls.ts';
 import type { DatabaseKind } from '../program.ts';
 import type { Deployment } from './deployment.ts';
@@ -83,10 +82,11 @@ export class Waiting {
     const [links, { activity }] = [tap.awaitingLinks, tap.routine];
     const peers = new Set(links.map(({ peer }) => peer as DatabaseKind));
     const counts = await Promise.all([...peers].map((peer) => servers.get(peer)?.countLockWaits() ?? 0));
-    // A statement of SQLite that has just ended waits for Lightcone to read that.
-    if (links.some(({ peer }) => peer === SQLITE)) {
+    const running = [...sqlite.proxies].flatMap((proxy) => (proxy.isRunning ? { proxy, count: proxy.messageCount } : []));
+    if (running.length > 0 && !this.isComputing) {
+      // A thread also sleeps once it has reported the end of its statement, so its messages have to be read first.
       await nextTurn().then(nextTurn);
-      if (!this.isComputing) counts.push([...sqlite.proxies].filter(({ isRunning }) => isRunning).length);
+      counts.push(running.filter(({ proxy, count }) => proxy.messageCount === count).length);
     }
     return (
       counts.reduce((a, b) => a + b, 0) >= links.length && tap.routine.activity === activity && links.every(({ isAwaiting }) => isAwaiting)

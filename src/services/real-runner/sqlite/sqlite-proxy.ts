@@ -21,6 +21,7 @@ interface Running {
 }
 
 export class SqliteProxy {
+  messageCount = 0;
   readonly #link: Link;
   /** Its latest statement has stopped an event loop, and with it all requests of that process. */
   #isSynchronous = false;
@@ -73,6 +74,7 @@ export class SqliteProxy {
 
   /** Resolves with the reply. */
   async #take(message: Buffer): Promise<string> {
+    this.messageCount++;
     const { kind, fields } = readSqliteMessage(message);
     this.#link.isAwaiting = kind === 'F' || kind === 'B';
     if (kind === 'R' || kind === 'E') this.#reader.add('received', message);
