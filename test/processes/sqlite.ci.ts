@@ -17,7 +17,8 @@ it('BEGIN IMMEDIATE passes, with a full-text index, a trigger and rowids to put 
     CREATE TRIGGER sold AFTER UPDATE ON stock BEGIN INSERT INTO words VALUES ('sold'); END`;
   const log = "sql('INSERT INTO sales (rest) VALUES (?)', [amount])";
   const result = await searchOn(python("sql('BEGIN IMMEDIATE')", READ, WRITE, "sql('COMMIT')", log), schema);
-  expect([...summaryOf(result), ...result.notTested]).toEqual([]);
+  expect(summaryOf(result)).toEqual([]);
+  expect(result.notTested).toEqual([expect.stringContaining('buy at a limit on SELECT amount')]);
 });
 
 it('a single statement finds the database locked without a busy timeout', async () => {

@@ -74,13 +74,7 @@ export async function compare(
     };
   };
   // A `check` is not run here, so it cannot make up for operations without effects.
-  const compared = {
-    ...program,
-    recorded,
-    check: undefined,
-    compare: true,
-    comparesRedelivery: program.atLeastOnce.length > 0,
-  };
+  const compared = { ...program, recorded, check: undefined, compare: true, comparesRedelivery: program.atLeastOnce.length > 0 };
   let missingLines = explainMissingLines(session);
   const comparison: Comparison = new Comparison(compared, runner, {
     ...options,
