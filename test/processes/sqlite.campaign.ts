@@ -87,3 +87,10 @@ it('without a compiler the service runs, and the verdict says what to install', 
   onTestFinished(() => void vi.unstubAllEnvs());
   expect((await searchOn(node(''))).gaps[0]).toContain('SQLite (shop.data), but no C compiler is installed (Debian: apt-get install');
 });
+
+it('a shared cache is named as the reason for a locked table, and BEGIN IMMEDIATE is not advised', async () => {
+  const service = python("sql('BEGIN')", READ, WRITE, "sql('COMMIT')");
+  const text = service.text.replace("'shop.data'", "'file:shop.data?cache=shared', uri=True");
+  const { findings } = await searchOn({ ...service, text });
+  expect(new Set(findings.flatMap(({ remedies = [] }) => remedies.map(({ kind }) => kind)))).toEqual(new Set(['private-cache']));
+});

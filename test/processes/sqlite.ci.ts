@@ -32,8 +32,8 @@ it('one process with a synchronous driver passes, and the result names the secon
   expect(result.notTested).toContainEqual(expect.stringContaining('a second process'));
 });
 
-it('a copy of SQLite that is not reached gives no pass', async () => {
-  const service = node('');
+it('a copy of SQLite that is not reached gives no pass, even if its file is open only during a request', async () => {
+  const service = python(READ, WRITE);
   const { gaps } = await searchOn({ ...service, command: `env -u LD_PRELOAD ${service.command}` });
   expect(gaps).toContainEqual(expect.stringContaining('SQLite (shop.data), but their copy of SQLite cannot be reached'));
 });

@@ -55,7 +55,7 @@ it.for([
   expect(rows()).toMatchObject([{ id: 1 }]);
 });
 
-it('an editor names the unique keys, and writes rows without triggers', async () => {
+it("the row editor lists a table's unique keys, and replaces a row without firing triggers", async () => {
   const trigger = 'CREATE TRIGGER no BEFORE DELETE ON t BEGIN SELECT raise(ABORT, 0); END';
   const { service, store, rows } = await open(`CREATE TABLE t (id INTEGER PRIMARY KEY, code UNIQUE); ${trigger}`);
   service.exec("INSERT INTO t VALUES (1, 'a')");

@@ -266,7 +266,8 @@ function immediateTransaction(diagnosis: Diagnosis, first: ServiceStep, harmful:
   const spans = spansOf(diagnosis, first, harmful).map(fromStartOfTransaction);
   const begins = party.path.filter((step) => step.kind === 'begin' && step.sqlite);
   const isLocked = kind === 'locked database';
-  if (isLocked && !first.isInTransaction) return [];
+  // With a shared cache, BEGIN IMMEDIATE itself fails without waiting.
+  if (isLocked && (!first.isInTransaction || harmful.errorCode === 'SQLITE_LOCKED')) return [];
   const sqliteSections = (isLocked ? begins.map((step) => ({ ...party, from: step, to: step })) : spans).map((span) =>
     sectionOf(span, [], []),
   );

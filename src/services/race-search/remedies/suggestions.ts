@@ -183,14 +183,14 @@ function idempotency({ later, harmful }: Terms): Suggestion {
 }
 
 function waitForLock({ earlier, later, first, harmful, objection }: Terms): Suggestion {
+  if (harmful?.errorCode === 'SQLITE_LOCKED')
+    return ['private-cache', 'Open the database without `cache=shared`, whose locks ignore the timeout.'];
   if (first?.isInTransaction) return ['immediate-transaction', `Begin the transaction of ${earlier} with BEGIN IMMEDIATE.`];
   if (first)
     return [
       'close-cursor',
       `Close the cursor of ${earlier}, or fetch all its rows, before ${later}. If that write depends on the read, run both after BEGIN IMMEDIATE, or the error becomes wrong data.`,
     ];
-  if (harmful?.errorCode === 'SQLITE_LOCKED')
-    return ['private-cache', 'Open the database without `cache=shared`, whose locks ignore the timeout.'];
   if (/journal_mode/i.test(harmful?.text ?? ''))
     return ['busy-timeout', 'Set the busy timeout first, and the journal mode only once, at the start.'];
   const hasWaited = objection.trial.outcome.wasBlocked && !harmful?.isDuringHold;
