@@ -126,6 +126,8 @@ static void report_end(struct connection *connection, int result, bool stays_ope
   send_message(connection);
   await_reply(connection);
   if (is_locked) sqlite->exec(connection->database, "ROLLBACK", NULL, NULL, NULL);
+  begin_message('N');
+  send_message(connection);
 }
 
 static void on_end(struct connection *connection, void *statement) {

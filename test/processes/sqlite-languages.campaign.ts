@@ -2,6 +2,7 @@
 import { execSync } from 'node:child_process';
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
+import { DatabaseSync } from 'node:sqlite';
 import { describe, expect, it } from 'vitest';
 import { commandIn } from '../../src/cli/testing.ts';
 import { whyNoFence } from '../../src/services/real-runner/index.ts';
@@ -83,6 +84,35 @@ describe.skipIf(whyNoFence() !== null)(
       await check(LOST_UPDATE, '--nodes 2');
     });
 
+    it('gives no pass if only a small id leads to its race', async () => {
+      const { record, check, edit } = createShop(NODE);
+      edit('schema.sql', /$/, '; CREATE TABLE buyers (id INTEGER PRIMARY KEY, name);');
+      edit('server.cjs', "!== 'POST'", `$& || db.prepare("INSERT INTO buyers (name) VALUES ('a')").run().lastInsertRowid > 1000`);
+      await record();
+      expect(await check({ code: 3, causes: [] }, '--quick')).toContain('with the large ids that new rows get');
+    });
+
+    it('is not said to use a database that it never opens', async () => {
+      const { folder, record } = createShop(NODE);
+      await record();
+      const backup = new DatabaseSync(join(folder, 'backup.db'));
+      backup.exec('CREATE TABLE users (name)');
+      backup.close();
+      expect(await record('--fresh')).not.toContain('backup.db');
+    });
+
+    it('is not said to have stopped replaying when its copy of SQLite is out of reach', async () => {
+      const { record, check, edit } = createShop({
+        ...NODE,
+        files: () => ({ ...NODE.files(false), start: '#!/bin/sh\nexec node server.cjs' }),
+      });
+      await record('--command ./start');
+      edit('start', 'exec', 'exec env -u LD_PRELOAD');
+      const report = await check({ code: 3, causes: [] }, '--quick');
+      expect(report).toContain('cannot be reached');
+      expect(report).not.toContain('no longer replays');
+    });
+
     itWith(RAILS)("is searched on production's engine by following the advice", async () => {
       const { record, check, edit } = createShop(RAILS);
       expect(await record()).toContain(
@@ -94,8 +124,10 @@ describe.skipIf(whyNoFence() !== null)(
     });
 
     it('is refused without the fence', async () => {
-      const ended = await createShop(NODE).lightcone('record --run ./client --no-fence');
+      const { folder, lightcone } = createShop(NODE);
+      const ended = await lightcone('record --run ./client --no-fence');
       expect(ended).toMatchObject({ code: 2, err: expect.stringContaining('cannot compare without the fence') });
+      expect(existsSync(join(folder, 'shop.db'))).toBe(false);
     });
   },
 );

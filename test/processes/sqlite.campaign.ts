@@ -94,3 +94,29 @@ it('a shared cache is named as the reason for a locked table, and BEGIN IMMEDIAT
   const { findings } = await searchOn({ ...service, text });
   expect(new Set(findings.flatMap(({ remedies = [] }) => remedies.map(({ kind }) => kind)))).toEqual(new Set(['private-cache']));
 });
+
+it('BEGIN IMMEDIATE works beside a write in autocommit, such as that of a session', async () => {
+  const service = python("sql('BEGIN')", READ, WRITE, "sql('COMMIT')", "sql('UPDATE visits SET n = n + 1')");
+  const result = await searchOn(service, 'CREATE TABLE visits (n); INSERT INTO visits VALUES (0)', { remedies: true });
+  expect(summaryOf(result)).toEqual(['error:buy+buy, locked database, immediate-transaction works']);
+});
+
+it('a lost update of user_version is found', async () => {
+  const count = ["[(version,)] = sql('PRAGMA user_version')", "sql(f'PRAGMA user_version = {version + 1}')"];
+  const result = await searchOn(python(...count, "sql('UPDATE stock SET amount = amount - 1')"));
+  expect(summaryOf(result)).toEqual([expect.stringContaining('race:buy+buy:pragma_user_version, lost update, immediate-transaction')]);
+});
+
+it('a lock error that the service ignores is not blamed', async () => {
+  const ignored = ["sql('PRAGMA busy_timeout = 0')", "try: sql('PRAGMA application_id = 0')", 'except sqlite3.Error: pass'];
+  const service = python(...ignored, "sql('PRAGMA busy_timeout = 30000')", "sql('BEGIN')", READ, WRITE, "sql('COMMIT')");
+  const { findings } = await searchOn(service);
+  expect(findings.map(({ cause }) => cause?.statements.at(-1)?.text)).toEqual(['UPDATE stock SET amount = 99 WHERE id = 1']);
+});
+
+it('a service that does not start again on its own data is reported with its error', async () => {
+  const service = python(READ, WRITE, 'os._exit(1)');
+  const guard = "assert sqlite3.connect('shop.data').execute('SELECT amount FROM stock').fetchall() == [(100,)], 'odd stock'";
+  const { findings } = await searchOn({ ...service, text: service.text.replace('class', `${guard}\nclass`) });
+  expect(JSON.stringify(findings)).toMatch(/does not start again: [^"]*\(AssertionError: odd stock\)/);
+});

@@ -178,7 +178,7 @@ export async function recordAtProxy(job: RecordJob, written: NewDefinition | nul
       if (recorded.entries.length === 0 && !log.hasLeftOut && !recorded.hasFailed && args.has('run') && !io.signal.aborted) return;
       exit = exitCodes.unknown;
       const addition = reviewSession(job, log, recorded, written);
-      if (addition !== null) printSqliteNotices(job);
+      if (addition !== null) printSqliteNotices(job, recorded.sqliteFiles);
       if (addition !== null) untried = { addition, recorded, saved: saveProvisionally(job, addition, recorded, announced, true) };
     },
     async conclude(replay) {

@@ -1,5 +1,6 @@
 /** What a user has to know about a recording on SQLite. */
 import { spawnSync } from 'node:child_process';
+import { resolve } from 'node:path';
 import { describeProductionEngine, findOwnSqliteFiles } from '../../services/project-reader/index.ts';
 import { PRIVATE_FOLDER } from './from.ts';
 import { print, type RecordJob } from './job.ts';
@@ -8,9 +9,11 @@ const OWN_DATA = `So the recording may hold your login and personal data, does n
 
 export const isUntracked = (path: string): boolean => spawnSync('git', ['ls-files', '--error-unmatch', '--', path]).status !== 0;
 
-export function printSqliteNotices(job: RecordJob): void {
+/** If no file was seen to be `opened`, the service's copy of SQLite may be out of reach, and use any file. */
+export function printSqliteNotices(job: RecordJob, opened: readonly string[] = []): void {
   if (job.program.databases.some(({ kind }) => kind !== 'redis')) return;
-  const own = findOwnSqliteFiles(['.'], job.program.givenVariables()).find(isUntracked);
+  const mayBeUsed = (path: string): boolean => opened.length === 0 || opened.includes(resolve(path));
+  const own = findOwnSqliteFiles(['.'], job.program.givenVariables()).filter(mayBeUsed).find(isUntracked);
   if (own) print(job, `The service ran on a private copy of ${own}, which git does not track. ${OWN_DATA}`);
   for (const line of describeProductionEngine(job.program)) print(job, `Not tested: ${line}.`);
 }

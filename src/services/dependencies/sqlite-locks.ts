@@ -10,10 +10,12 @@ import { connectionOf } from './calls.ts';
 const isSqliteWrite = ({ sqlite, accesses }: ServiceStep): boolean =>
   sqlite !== undefined && accesses.some(({ action }) => action !== 'read');
 
+export const beginsWithLock = ({ text }: ServiceStep): boolean => /^begin (immediate|exclusive)/i.test(text);
+
 /** The read that has to become a write transaction at this step. `steps` are those of one call. */
 export function upgradedReadOf(write: ServiceStep, steps: readonly ServiceStep[]): ServiceStep | undefined {
   const earlier = steps.slice(0, steps.indexOf(write)).filter((step) => connectionOf(step) === connectionOf(write));
-  const takesLock = (step: ServiceStep): boolean => isSqliteWrite(step) || /^begin (immediate|exclusive)/i.test(step.text);
+  const takesLock = (step: ServiceStep): boolean => isSqliteWrite(step) || beginsWithLock(step);
   const transaction = earlier.slice(earlier.findLastIndex(({ isInTransaction }) => !isInTransaction) + 1);
   if (!takesLock(write) || transaction.some(takesLock)) return undefined;
   const openRead = write.sqlite?.hasOpenRead ? earlier.findLast(({ sqlite }) => sqlite?.staysOpen) : undefined;

@@ -30,7 +30,7 @@ export function causeLines({ cause }: DescribedFinding, width: number, linesEach
     ...statements.flatMap((statement, i) => {
       const { role, operation, text } = statement;
       return [
-        ...fold(`  ${i + 1}. `, `${role === 'rival' ? 'meanwhile, ' : ''}${operation}: ${text}`, `${INDENT}  `),
+        ...fold(`  ${i + 1}. `, `${role === 'rival' && i > 0 ? 'meanwhile, ' : ''}${operation}: ${text}`, `${INDENT}  `),
         ...sourceLines(statement),
       ];
     }),

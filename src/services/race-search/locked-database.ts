@@ -14,11 +14,15 @@ export const isLockedOut = ({ errorCode = '', isBackground }: ServiceStep): bool
   /^SQLITE_(BUSY|LOCKED)$/.test(errorCode) && !isBackground;
 
 /** A statement that its call has repeated with success does not count. Neither does a timeout during a stall, which is a fault. */
-export function lockFailureIn({ experiment: { schedule }, outcome: { steps } }: Trial): LockFailure | undefined {
+export function lockFailureIn({ experiment: { schedule }, outcome: { steps, answers } }: Trial): LockFailure | undefined {
   if (schedule.kind === 'overlap' ? schedule.leadMs > 0 : schedule.kind !== 'together') return undefined;
   const isRepeated = ({ signature, call }: ServiceStep, i: number): boolean =>
     steps.slice(i).some((later) => later.signature === signature && later.call === call && later.errorCode === undefined);
-  const victim = steps.find((step, i) => isLockedOut(step) && !isRepeated(step, i));
+  const failed = steps.filter((step, i) => isLockedOut(step) && !isRepeated(step, i));
+  const isOfFailedCall = ({ call }: ServiceStep): boolean => answers.some(({ id, ok }) => !ok && String(id) === call);
+  // A service may ignore the error of a statement without data, such as `PRAGMA optimize`.
+  const withData = failed.filter(({ accesses, kind }) => accesses.length > 0 || kind === 'begin' || kind === 'commit');
+  const victim = [...withData, ...failed].find(isOfFailedCall) ?? withData[0];
   const read = victim && upgradedReadOf(victim, steps);
   return victim && { victim, read, reason: read === undefined ? 'timeout' : read.isInTransaction ? 'deferred transaction' : 'open read' };
 }

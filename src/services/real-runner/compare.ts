@@ -63,11 +63,13 @@ export async function compare(
     const { result } = comparison;
     const remedyExperiments = result.coverage.experiments - (beforeTrials ?? result).coverage.experiments;
     if (beforeTrials !== undefined) return { ...beforeTrials, findings: result.findings.map(withRun), remedyExperiments };
+    const { sqliteGaps } = session.fileReview;
+    const seesNoData = sqliteGaps.size > 0 && program.databases.length === 0 && !deployment.sqlite.isCompared;
     return {
       ...result,
       findings: result.findings.map(withRun),
       // Data that is not compared explains the other gaps.
-      gaps: [...new Set([...session.fileReview.sqliteGaps, ...result.gaps, ...limits.gaps])],
+      gaps: [...new Set([...sqliteGaps, ...(seesNoData ? [] : result.gaps), ...limits.gaps])],
       notTested: [...result.notTested, ...limits.notTested, ...limits.describeMissedTables(recorded)],
       generalLimits: [...limits.general, ...(result.generalLimits ?? [])],
       servers: [...Array.from(deployment.servers.values(), ({ label }) => label), ...(deployment.sqlite.isCompared ? ['SQLite'] : [])],

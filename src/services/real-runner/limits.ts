@@ -202,14 +202,13 @@ export class Limits {
     ];
   }
 
-  /** A branch that depends on the size of a new id is not taken once the counters are moved. */
   describeMissedTables(recorded: RecordedOperations | undefined): readonly string[] {
     const { succeeded, changedTables } = joinNames([this.ofSession, ...this.ofOtherSessions]);
     const tables = new Set(recorded?.operations.flatMap(({ name, places = [] }) => (succeeded.has(name) ? places : [])));
     const missed = [...tables].filter((table) => !changedTables.has(table) && this.#session.storedCode.hasTable('sqlite', table));
     return missed.length === 0
       ? []
-      : [`${listed(missed)}, which the recording has changed but no experiment has; the code may depend on the time, or on small ids`];
+      : [`${listed(missed)}, which the recording has changed but no experiment has; the code may depend on the time, or on chance`];
   }
 
   get general(): readonly string[] {

@@ -35,11 +35,12 @@ export interface TableDump extends TableSchema {
 export interface Dump {
   /** The SQL of all tables, indexes, views and triggers, and the `user_version`. */
   readonly schema: string;
+  readonly userVersion: number;
   readonly encoding: string;
   readonly tables: readonly TableDump[];
 }
 
-export const NO_DATABASE: Dump = { schema: '', encoding: 'UTF-8', tables: [] };
+export const NO_DATABASE: Dump = { schema: '', userVersion: 0, encoding: 'UTF-8', tables: [] };
 export const VIEW_NAMES = "SELECT name FROM main.sqlite_schema WHERE type = 'view'";
 export const COUNTERS_TABLE = 'sqlite_sequence';
 
@@ -114,7 +115,7 @@ export function readDump(
     const digest = digestOf?.(table);
     return { ...table, digest, text: (digest && known.get(digest)) ?? readText(connection, table) };
   };
-  return { schema, encoding: String(connection.pragma('encoding')), tables: tables.map(dumpOf) };
+  return { schema, userVersion, encoding: String(connection.pragma('encoding')), tables: tables.map(dumpOf) };
 }
 
 export const linesOf = (table: TableDump | undefined): string[] => (table === undefined || table.text === '' ? [] : table.text.split('\n'));
@@ -165,10 +166,18 @@ export function deltasBetween(before: Dump, after: Dump, qualify: (table: string
     const named = { name: qualify(table.name), keyColumns: keys.map(({ name }) => name) };
     return lines.map((line) => ({ table: named, row: rowOf(line, table, encoding), count }));
   };
-  return [...names].flatMap((name) => {
+  const ofRows = [...names].flatMap((name) => {
     const [old, now] = [before, after].map(({ tables }) => tables.find((table) => table.name === name));
     const { removed, added } = differenceOf(old, now);
     checkChangeCount(Math.max(removed.length, added.length));
     return [...deltasOf(removed, old, before, -1), ...deltasOf(added, now, after, 1)];
   });
+  if (before.userVersion === after.userVersion) return ofRows;
+  const table = { name: qualify('pragma_user_version'), keyColumns: ['schema'] };
+  const versionOf = ({ userVersion }: Dump, count: number): RowDelta => ({
+    table,
+    row: { schema: 'main', user_version: userVersion },
+    count,
+  });
+  return [...ofRows, versionOf(before, -1), versionOf(after, 1)];
 }

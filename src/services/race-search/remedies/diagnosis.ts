@@ -1,6 +1,7 @@
 /** Finds the kind of a race, and the statements that conflict, from the cycle of the run that has failed. */
 
 import {
+  beginsWithLock,
   columnKey,
   dataBeyondAppends,
   intersects,
@@ -244,7 +245,7 @@ function diagnoseDeadlock(victim: ServiceStep, parties: readonly [Party, Party])
 function diagnoseLock({ victim, read }: LockFailure, parties: readonly [Party, Party]): Roles {
   const [party, other] = parties[1].path.includes(victim) ? [parties[1], parties[0]] : parties;
   const earlier = other.path.filter(({ sqlite, atUs }) => sqlite && atUs <= victim.atUs);
-  const rival = earlier.findLast(isWrite) ?? (read ? other.path.find(isWrite) : earlier.at(-1));
+  const rival = earlier.findLast(isWrite) ?? (read ? other.path.find(isWrite) : (earlier.findLast(beginsWithLock) ?? earlier.at(-1)));
   return { kind: 'locked database', party, other, first: read, rival, harmful: victim };
 }
 

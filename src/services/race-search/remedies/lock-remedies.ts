@@ -271,7 +271,8 @@ function immediateTransaction(diagnosis: Diagnosis, first: ServiceStep, harmful:
   const sqliteSections = (isLocked ? begins.map((step) => ({ ...party, from: step, to: step })) : spans).map((span) =>
     sectionOf(span, [], []),
   );
-  const advice = `${isLocked ? '' : transactionAdvice(spans)}Give each connection a busy timeout; Rails before 8 needs a busy handler that sleeps in Ruby instead. Begin each transaction that writes with this statement, which drivers may call the transaction mode:`;
+  const exception = first.line?.file.endsWith('.rb') ? '; Rails before 8 needs a busy handler that sleeps in Ruby instead' : '';
+  const advice = `${isLocked ? '' : transactionAdvice(spans)}Make sure that each connection has a busy timeout${exception}. Begin each transaction that writes with this statement, which drivers may call the transaction mode:`;
   return [{ kind: 'immediate-transaction', advice, code: ['BEGIN IMMEDIATE'], patch: { ...EMPTY_PATCH, sqliteSections } }];
 }
 

@@ -194,8 +194,11 @@ function waitForLock({ earlier, later, first, harmful, objection }: Terms): Sugg
   if (/journal_mode/i.test(harmful?.text ?? ''))
     return ['busy-timeout', 'Set the busy timeout first, and the journal mode only once, at the start.'];
   const hasWaited = objection.trial.outcome.wasBlocked && !harmful?.isDuringHold;
+  const letRun = harmful?.sqlite?.isSynchronous
+    ? 'Await nothing within a transaction'
+    : 'Use a busy handler that lets other threads run, such as `busy_handler_timeout` in Ruby';
   const advice = hasWaited
-    ? 'The wait for the lock may stop the thread that has the lock. In Ruby, use `busy_handler_timeout`, as Rails 8 does. On an event loop, await nothing within a transaction. Otherwise raise the busy timeout.'
+    ? `The wait for the lock may stop the thread that has the lock. ${letRun}. Otherwise raise the busy timeout.`
     : 'Send `PRAGMA busy_timeout = 5000` first on each connection, and begin each transaction that writes with BEGIN IMMEDIATE.';
   return ['busy-timeout', advice];
 }
@@ -261,6 +264,9 @@ function atomicClaim({ earlier, later, first }: Terms): Suggestion {
 export function suggestionFor(diagnosis: Diagnosis, damage: readonly string[]): Suggestion {
   const { first, harmful, party } = diagnosis;
   const subject = harmful === undefined ? 'the value' : subjectOf(harmful);
+  // A pragma has no WHERE clause, and cannot compute.
+  if (subject === 'pragma_user_version' && diagnosis.kind !== 'locked database')
+    return ['immediate-transaction', 'Read and set user_version in one transaction that begins with BEGIN IMMEDIATE.'];
   const greatest = first && outlineOfStep(first).greatestOf?.name;
   const writes = harmful === undefined ? [] : columnWritesOf(harmful);
   const writeOf = (field: string) => writes.find(({ column }) => field.toLowerCase().endsWith(`.${column.toLowerCase()}`));

@@ -1,6 +1,7 @@
 /** The survey of recorded requests. Each starts from the state in which it was recorded, and so has no needs. */
 import { LostStart, type RecordedOperation, type Work } from '../../experiments/index.ts';
 import type { Trial } from '../effects/effects.ts';
+import { tablesHiddenByIds } from './id-dependence.ts';
 import { addProfile } from './profiling.ts';
 import { type Profile, type Survey, succeeded } from './survey.ts';
 
@@ -12,7 +13,8 @@ function lacksLogin({ starts: { recorded }, knowledge, profiles }: Survey, name:
   return login !== undefined && !profiles.has(login) && failed.filter(reliesOnIt).length > 1 && ![...profiles.keys()].some(reliesOnIt);
 }
 
-function* replay(survey: Survey, { name, request, failureHint = '' }: RecordedOperation): Work<Trial | null> {
+function* replay(survey: Survey, operation: RecordedOperation): Work<Trial | null> {
+  const { name, request, failureHint = '' } = operation;
   const { starts, timing, knowledge } = survey;
   if (lacksLogin(survey, name)) {
     knowledge.outcomes.replayFailures.set(name, `${name} (${request}) no longer replays: its login has failed`);
@@ -21,9 +23,12 @@ function* replay(survey: Survey, { name, request, failureHint = '' }: RecordedOp
   const found = yield* survey.withFittingIds(yield* survey.run(survey.soloAfter([], name)));
   const mayWriteLater = succeeded(found) && starts.whyNotReplayed(found) !== null;
   const reason = starts.whyNotReplayed(mayWriteLater ? yield* survey.run({ ...found.experiment, settleMs: timing.longWaitMs }) : found);
-  if (reason === null) return found;
-  knowledge.outcomes.replayFailures.set(name, `${name} (${request}) no longer replays: ${reason}${failureHint}`);
-  return null;
+  const hidden = (yield* tablesHiddenByIds(survey, operation, found)).join(', ');
+  const failure = hidden
+    ? `does not change ${hidden} with the large ids that new rows get in a search: let that code neither predict an id nor depend on its size`
+    : reason && `no longer replays: ${reason}${failureHint}`;
+  if (failure) knowledge.outcomes.replayFailures.set(name, `${name} (${request}) ${failure}`);
+  return reason === null ? found : null;
 }
 
 /** Looks for the operation that has kept a recorded request from working. */

@@ -20,7 +20,7 @@ const selectsConstants = (statement: string): boolean =>
 const setsVariable = (statement: string): boolean => /^set @\w/i.test(statement);
 
 export function isHousekeeping({ kind, statement, peer, reads, writes, errorCode, usesNoTable }: StepContent): boolean {
-  if (peer === 'sqlite' && errorCode !== undefined) return false;
+  if (peer === 'sqlite' && (errorCode !== undefined || [...reads, ...writes].includes('sqlite pragma_user_version'))) return false;
   if (peer === 'sqlite' && (OF_SQLITE.test(statement) || (kind === 'read' && reads.some((name) => SQLITE_CATALOG.test(name))))) return true;
   if (peer === 'sqlite' && usesNoTable && /^(create|drop|insert|replace|update|delete|select)\b/i.test(statement)) return true;
   if (kind === 'call' || kind === 'lock' || writes.length > 0) return false;

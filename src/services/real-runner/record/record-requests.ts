@@ -20,6 +20,8 @@ export interface RecordedSession extends Pick<Recording, 'entries' | 'notTested'
   /** Only at the end: a sentence for each server that the services have not reached. */
   readonly refused?: readonly string[];
   readonly usesRedis?: boolean;
+  /** The real paths of the SQLite files that the services were seen to open. */
+  readonly sqliteFiles?: readonly string[];
   /** The `problem` lies in the definition, such as in a stub, and not in the client. */
   readonly hasFailed?: boolean;
   /** Why it has ended other than by Ctrl-C, or by a client that has succeeded. */
@@ -97,7 +99,7 @@ async function record(session: Session, options: RecordOptions, failures: readon
     for (const gap of session.fileReview.sqliteGaps) options.onNotice?.(`A search will give no pass, because ${gap}.`);
     const refused = (await findRefusals(deployment.instances)).map(describeRefusal);
     const usesRedis = deployment.usedDatabases.has('redis') || deployment.databasesOfSetup.has('redis');
-    options.onDone({ ...resultNow(problem), refused, usesRedis, hasFailed: session.signal.aborted });
+    options.onDone({ ...resultNow(problem), refused, usesRedis, sqliteFiles: deployment.sqlite.paths, hasFailed: session.signal.aborted });
   } finally {
     clearInterval(timer);
     entrances.close();

@@ -15,6 +15,7 @@ import {
 import { LONGEST_POLL_PAUSE_MS } from '../network/polls.ts';
 import type { LearntRoutine } from '../network/routine.ts';
 import type { Instance } from './instance.ts';
+import { complaintIn } from './output.ts';
 import { type Effort, ReplayedStates } from './replayed-states.ts';
 import type { Session } from './session.ts';
 import { type Observations, RealStage } from './stage.ts';
@@ -159,10 +160,10 @@ export class RealRunner implements Runner {
       if (instance === undefined || !this.#isCarryingOut) throw error;
       this.#isCarryingOut = false;
       await this.#renew();
-      const summary = (error as Error).message
-        .split('\n', 1)
-        .join()
-        .replace(/; [^;]*$/, '')
+      const [problem = '', ...printed] = (error as Error).message.split('\n');
+      const complaint = complaintIn(printed.map((line) => line.trim()));
+      const summary = problem
+        .replace(/; [^;]*$/, () => (complaint ? ` (${complaint})` : ''))
         .replace('does not start', 'does not start again');
       return { outcome: null, isFresh: true, breakdown: { kind: 'stays-down', service: instance.service, error: '', summary } };
     }

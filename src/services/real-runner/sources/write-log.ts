@@ -8,7 +8,7 @@ const MOST_WRITES = 200;
 
 /** One line of the log. A script gives `frames`, each as `path:line:column`, the innermost first. */
 export type TracedWrite = (NativeStack | { readonly frames: readonly string[] }) & {
-  /** The first bytes, one character for each. */
+  /** The first bytes, decoded as Latin-1. */
   readonly text: string;
   /** The local port of the socket. */
   readonly port?: number;

@@ -31,6 +31,8 @@ export class SqliteProxy {
   readonly #reader = new StepReader(SQLITE, SQLITE_PORT);
   #running: Running | null = null;
   #waitsForRemedy = false;
+  /** Tells the trial of BEGIN IMMEDIATE that the latest statement has ended. */
+  #endForRemedy = (): void => undefined;
   #pid: string | null | undefined;
 
   constructor(tap: Tap, databases: SqliteDatabases, instance: Instance, socket: Socket) {
@@ -79,7 +81,8 @@ export class SqliteProxy {
     this.#link.isAwaiting = kind === 'F' || kind === 'B';
     if (kind === 'R' || kind === 'E') this.#reader.add('received', message);
     if (!this.#reader.isReadable) throw new Error('the decoder has failed');
-    if (kind === 'R' || kind === 'S') return '';
+    if (kind === 'N') this.#endForRemedy();
+    if (kind === 'R' || kind === 'S' || kind === 'N') return '';
     if (kind === 'F') await this.#databases.noteOpened(String(fields[0]));
     else if (kind === 'U') this.#databases.doubts.unexplained.add(String(fields[0]));
     else if (kind === 'B') await this.#begin(message, fields);
@@ -88,7 +91,7 @@ export class SqliteProxy {
       const [result, , , isInTransaction, staysOpen] = fields;
       const hasCommitted = [result, isInTransaction, staysOpen].every((field) => field === '0');
       if (hasCommitted && this.#tap.control.delaysCommit(running.request)) return REPLIES.keepWriteLock;
-      await this.#end(running, staysOpen === '1', kind === 'L' || isInTransaction === '1' || staysOpen === '1');
+      await this.#end(running, staysOpen === '1', kind === 'L');
     }
     return REPLIES.goOn;
   }
@@ -120,11 +123,13 @@ export class SqliteProxy {
     };
   }
 
-  async #end({ request, asked, origin, sql, hasOpenRead }: Running, staysOpen: boolean, keepsLock: boolean): Promise<void> {
+  async #end({ request, asked, origin, sql, hasOpenRead }: Running, staysOpen: boolean, isCommitDelayed: boolean): Promise<void> {
     this.#running = null;
-    const sqlite = { isOnMainThread: this.#pid !== '0', isSynchronous: this.#isSynchronous, keepsLock, staysOpen, hasOpenRead };
     const content = this.#reader.take(request);
-    this.#tap.patcher?.sqliteLock?.after(asked.owner ?? this, shapeOfSql(sql), content.isInTransaction);
+    const keepsLock = isCommitDelayed || content.isInTransaction || staysOpen;
+    const sqlite = { isOnMainThread: this.#pid !== '0', isSynchronous: this.#isSynchronous, keepsLock, staysOpen, hasOpenRead };
+    this.#endForRemedy = () => this.#tap.patcher?.sqliteLock?.after(asked.owner ?? this, shapeOfSql(sql), content.isInTransaction);
+    if (!isCommitDelayed) this.#endForRemedy();
     await this.#tap.answer(this.#link, asked, { ...content, ...origin, sqlite });
   }
 }

@@ -16,6 +16,15 @@ const ERRORS: { readonly [code: number]: readonly [name: string, message: string
 const DUPLICATES = [1555, 2067, 2579];
 const TEMPORARY_DDL = /^\s*(?:(create)\s+temp\w*|drop)\s+\w+\s+(?:if\s+(?:not\s+)?exists\s+)?(?:temp\.)?"?(\w+)"?(?:\s+as\s(.*))?/is;
 
+const USER_VERSION = /^\s*pragma\s+(?:main\.)?user_version\b\s*(?:[=(]\s*'?(-?\d+))?/i;
+
+/** Services keep data of their own in `user_version`, so it counts as a table with one row. */
+function withVersionAsTable(sql: string): string {
+  const [pragma, value] = USER_VERSION.exec(sql) ?? [];
+  if (pragma === undefined) return sql;
+  return value === undefined ? 'SELECT user_version FROM pragma_user_version' : `UPDATE pragma_user_version SET user_version = ${value}`;
+}
+
 const everyFourth = (fields: Values, first: number): Values => fields.filter((_, i) => i % 4 === first);
 
 /** Some builds name no origins. A field of a query on one table then has the name of its column, unless the query renames a field. */
@@ -39,7 +48,7 @@ export class SqliteDecoder implements Decoder {
     // A view reads shared tables.
     if (created && !/\sview\s/i.test(sql)) this.#temporary.add(name.toLowerCase());
     const isShared = (table: string): boolean => !this.#temporary.has(table.toLowerCase().replace(/^temp\./, ''));
-    return readSqlite(isShared(name) ? sql : query).map((each) =>
+    return readSqlite(isShared(name) ? withVersionAsTable(sql) : query).map((each) =>
       Object.assign(each, { uses: each.uses.filter((use) => isShared(use.name)) }),
     );
   }

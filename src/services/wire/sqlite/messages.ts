@@ -23,6 +23,7 @@ const READERS: { readonly [type: number]: (bytes: Buffer) => string } = {
  *     S                                                     it is prepared again, and has no `E` if that fails; it awaits no reply
  *     E  result, rows, changes, in transaction, stays open  it has ended, or the next statement begins before its last row
  *     L                                                     after the reply `L` to `E`: the write lock is kept until the next reply
+ *     N                                                     that lock is no longer kept; it awaits no reply
  */
 export function readSqliteMessage(message: Buffer): { readonly kind: string; readonly fields: Values } {
   const fields: (string | null)[] = [];

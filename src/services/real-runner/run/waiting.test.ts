@@ -1,0 +1,27 @@
+import { expect, it } from 'vitest';
+import type { Deployment } from './deployment.ts';
+import { Waiting } from './waiting.ts';
+
+/** A step is held, and the thread of another request sleeps within a statement of SQLite. Resolves with whether that request was awaited. */
+function waitBesideSleepingThread(unreadMessages: number): Promise<boolean> {
+  const proxy = {
+    messageCount: 0,
+    get isRunning() {
+      if (this.messageCount < unreadMessages) setImmediate(() => this.messageCount++);
+      return true;
+    },
+  };
+  const awaitingLinks = [{ peer: 'sqlite', isAwaiting: true, isForRequest: true }];
+  const tap = { awaitingLinks, routine: { activity: 0, isEmpty: true }, control: { heldCount: 1 } };
+  const deployment = { tap, instances: [], servers: new Map(), sqlite: { proxies: [proxy] } };
+  const waiting = new Waiting(deployment as unknown as Deployment, true, new AbortController().signal);
+  return waiting.until(() => proxy.messageCount === 3, 60_000);
+}
+
+it('a silent statement of SQLite is a lock wait, which ends the wait for its request', async () => {
+  expect(await waitBesideSleepingThread(0)).toBe(false);
+});
+
+it('a statement of SQLite whose end is still to be read is no lock wait', async () => {
+  expect(await waitBesideSleepingThread(3)).toBe(true);
+});
