@@ -29,11 +29,14 @@ enum { INTEGER = 1, FLOAT, TEXT, BLOB, NONE };
 struct connection {
   struct sqlite *sqlite;
   void *database, *statement;
+  // The text of `statement`, whose address may be used again after it has failed to be prepared anew.
+  char *sql;
   long long rows;
   int socket;
   pid_t pid;
   // The hook is running, and ignores the statements that it causes.
   bool is_in_hook;
+  bool has_virtual_tables;
   char reply;
   void *(*without_ruby_lock)(void *, void *, void *, void *);
 };
@@ -110,6 +113,13 @@ static void report_row(struct connection *connection, void *statement) {
   send_message(connection);
 }
 
+static bool has_open_statement(const struct connection *connection, bool must_write) {
+  const struct sqlite *sqlite = connection->sqlite;
+  for (void *each = NULL; (each = sqlite->next_stmt(connection->database, each));)
+    if (each != connection->statement && sqlite->stmt_busy(each) && !(must_write && sqlite->stmt_readonly(each))) return true;
+  return false;
+}
+
 static void report_end(struct connection *connection, int result, bool stays_open) {
   const struct sqlite *sqlite = connection->sqlite;
   connection->statement = NULL;
@@ -121,13 +131,28 @@ static void report_end(struct connection *connection, int result, bool stays_ope
   add_integer(stays_open);
   ask(connection);
   if (connection->reply != 'L') return;
-  const bool is_locked = sqlite->exec(connection->database, "BEGIN IMMEDIATE", NULL, NULL, NULL) == 0;
+  // Beside an open write, nothing is committed yet: the lock is still kept, and ROLLBACK would undo the service's work.
+  const bool is_locked =
+      !has_open_statement(connection, true) && sqlite->exec(connection->database, "BEGIN IMMEDIATE", NULL, NULL, NULL) == 0;
   begin_message('L');
   send_message(connection);
   await_reply(connection);
   if (is_locked) sqlite->exec(connection->database, "ROLLBACK", NULL, NULL, NULL);
   begin_message('N');
   send_message(connection);
+}
+
+static bool is_deferred_begin(const char *sql) {
+  return strncasecmp(sql + strspn(sql, " \t\r\n"), "begin", 5) == 0 && !strcasestr(sql, "immediate") && !strcasestr(sql, "exclusive");
+}
+
+// After a restore, a virtual table reads its settings again. Within a transaction, that read would keep the next write from waiting.
+// So the empty transaction begins anew after that read. A read while BEGIN is still running would keep its lock.
+static void reconnect_virtual_tables(const struct sqlite *sqlite, void *database) {
+  if (sqlite->exec(database, "COMMIT", NULL, NULL, NULL) != 0) return;
+  sqlite->exec(database, "SELECT 1 FROM sqlite_master m, pragma_table_info(m.name) WHERE m.type = 'table' AND m.rootpage = 0", NULL, NULL,
+               NULL);
+  sqlite->exec(database, "BEGIN", NULL, NULL, NULL);
 }
 
 static void on_end(struct connection *connection, void *statement) {
@@ -140,21 +165,21 @@ static void on_end(struct connection *connection, void *statement) {
   }
   // The service is resetting the statement before its last row. A hold has to come after that reset, which commits and unlocks.
   if (*result == 0 && sqlite->stmt_busy(statement)) *result = sqlite->reset(statement);
+  if (*result == 0 && connection->has_virtual_tables && is_deferred_begin(connection->sql))
+    reconnect_virtual_tables(sqlite, connection->database);
   report_end(connection, *result, false);
-}
-
-static bool has_open_statement(const struct connection *connection) {
-  for (void *each = NULL; (each = connection->sqlite->next_stmt(connection->database, each));)
-    if (each != connection->statement && connection->sqlite->stmt_busy(each)) return true;
-  return false;
 }
 
 static void on_begin(struct connection *connection, void *statement, const char *sql) {
   const struct sqlite *sqlite = connection->sqlite;
   // Triggers and the statements within a statement come with another text.
   if (sql != sqlite->sql(statement)) return;
+  // Each action of a foreign key is traced with the text of its statement.
+  if (statement == connection->statement && strcmp(sql, connection->sql) == 0) return;
   if (connection->statement) report_end(connection, connection->rows > 0 ? 0 : SCHEMA_CHANGED, connection->rows > 0);
   connection->statement = statement;
+  free(connection->sql);
+  connection->sql = strdup(sql);
   connection->rows = 0;
   if (note_statement) note_statement(sql);
   char *expanded = sqlite->expanded_sql(statement);
@@ -163,7 +188,7 @@ static void on_begin(struct connection *connection, void *statement, const char 
   add_text(expanded);
   add_integer(!sqlite->stmt_readonly(statement));
   add_integer(syscall(SYS_gettid) == getpid() ? getpid() : 0);
-  add_integer(!sqlite->stmt_readonly(statement) && has_open_statement(connection));
+  add_integer(!sqlite->stmt_readonly(statement) && has_open_statement(connection, false));
   sqlite->free(expanded);
   ask(connection);
 }
@@ -178,7 +203,10 @@ static int on_trace(unsigned event, struct connection *connection, void *stateme
   }
   if (connection->is_in_hook || (event != TRACE_BEGIN && statement != connection->statement)) return 0;
   // A virtual table reads its settings while another statement is prepared. Only SQLite itself quotes a schema in this way.
-  if (event == TRACE_BEGIN && strstr(sql, " 'main'.")) return 0;
+  if (event == TRACE_BEGIN && strstr(sql, " 'main'.")) {
+    connection->has_virtual_tables = true;
+    return 0;
+  }
   connection->is_in_hook = true;
   if (event == TRACE_BEGIN) on_begin(connection, statement, sql);
   else if (event == TRACE_END) on_end(connection, statement);
@@ -205,6 +233,7 @@ static bool is_opened_by_ruby_pool(void) {
 static void do_nothing(void) {}
 static void on_close(struct connection *connection) {
   disconnect(connection);
+  free(connection->sql);
   free(connection);
 }
 

@@ -120,3 +120,16 @@ it('a service that does not start again on its own data is reported with its err
   const { findings } = await searchOn({ ...service, text: service.text.replace('class', `${guard}\nclass`) });
   expect(JSON.stringify(findings)).toMatch(/does not start again: [^"]*\(AssertionError: odd stock\)/);
 });
+
+it('a restore does not make pooled connections with a full-text index find the database locked', async () => {
+  const service = python(READ, "sql('BEGIN')", "sql('INSERT INTO sales VALUES (1)')", "sql('COMMIT')");
+  const pool = `pool = [sqlite3.connect('shop.data', isolation_level=None, timeout=30, check_same_thread=False) for _ in range(3)]
+for db in pool: db.execute('SELECT * FROM words').fetchall()`;
+  const text = service.text
+    .replace(/sqlite3.connect\(.*\)/, 'pool.pop()')
+    .replace('db.close()', 'db.rollback(); pool.append(db)')
+    .replace('class', `${pool}\nclass`);
+  const schema = `${WAL} CREATE VIRTUAL TABLE words USING fts5 (text); CREATE TABLE sales (n);
+    CREATE TRIGGER sold AFTER INSERT ON sales BEGIN INSERT INTO words VALUES ('sold'); END`;
+  expect(summaryOf(await searchOn({ ...service, text }, schema))).toEqual([]);
+});
