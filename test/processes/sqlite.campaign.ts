@@ -110,7 +110,9 @@ it('a lost update of user_version is found', async () => {
 it('a lock error that the service ignores is not blamed', async () => {
   const ignored = ["sql('PRAGMA busy_timeout = 0')", "try: sql('PRAGMA application_id = 0')", 'except sqlite3.Error: pass'];
   const service = python(...ignored, "sql('PRAGMA busy_timeout = 30000')", "sql('BEGIN')", READ, WRITE, "sql('COMMIT')");
-  const { findings } = await searchOn(service);
+  const { findings } = await searchOn(service, '', { remedies: true });
+  expect(findings[0]?.remedies?.[0]?.status).toBe('works');
+  expect(JSON.stringify(findings[0]?.remedies)).not.toContain('SQLITE_BUSY');
   expect(findings.map(({ cause }) => cause?.statements.at(-1)?.text)).toEqual(['UPDATE stock SET amount = 99 WHERE id = 1']);
 });
 

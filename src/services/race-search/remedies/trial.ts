@@ -31,7 +31,7 @@ import { Examiner, isOfData } from '../examiner.ts';
 import { Excuses } from '../excuses/table.ts';
 import { labelOfExperiment, nameOf, placeOf, withoutFocus } from '../finding.ts';
 import type { Objection } from '../judge.ts';
-import { lockFailureIn } from '../locked-database.ts';
+import { isLockedOut, lockFailureIn } from '../locked-database.ts';
 import { BrokenRun } from '../outcomes.ts';
 import { serialRun, soloRun } from '../serial-orders.ts';
 import { actionsOf, type Survey } from '../survey/survey.ts';
@@ -211,7 +211,9 @@ export class RemedyTrial {
   }
 
   #newErrorsIn(outcome: Pick<Outcome, 'steps'>): readonly string[] {
-    return errorCodesIn(outcome).flatMap((code) => (this.#usualErrors.has(code) ? [] : `error ${code}`));
+    // A lock error of SQLite that matters makes the remedy fail. The service has ignored or retried the others.
+    const steps = outcome.steps.filter((step) => !isLockedOut(step));
+    return errorCodesIn({ steps }).flatMap((code) => (this.#usualErrors.has(code) ? [] : `error ${code}`));
   }
 
   /** With `tables`, errors count only there. */
