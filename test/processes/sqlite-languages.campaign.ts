@@ -84,7 +84,7 @@ describe.skipIf(whyNoFence() !== null)(
       await check(LOST_UPDATE, '--nodes 2');
     });
 
-    it('gives no pass if only a small id leads to its race', async () => {
+    it('gives UNKNOWN if the racing code runs only for small ids', async () => {
       const { record, check, edit } = createShop(NODE);
       edit('schema.sql', /$/, '; CREATE TABLE buyers (id INTEGER PRIMARY KEY, name);');
       edit('server.cjs', "!== 'POST'", `$& || db.prepare("INSERT INTO buyers (name) VALUES ('a')").run().lastInsertRowid > 1000`);

@@ -123,7 +123,7 @@ it('a service that does not start again on its own data is reported with its err
   expect(JSON.stringify(findings)).toMatch(/does not start again: [^"]*\(AssertionError: odd stock\)/);
 });
 
-it('a restore does not make pooled connections with a full-text index find the database locked', async () => {
+it('restoring a database with a full-text index causes no lock errors on pooled connections', async () => {
   const service = python(READ, "sql('BEGIN')", "sql('INSERT INTO sales VALUES (1)')", "sql('COMMIT')");
   const pool = `pool = [sqlite3.connect('shop.data', isolation_level=None, timeout=30, check_same_thread=False) for _ in range(3)]
 for db in pool: db.execute('SELECT * FROM words').fetchall()`;

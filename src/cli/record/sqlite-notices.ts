@@ -9,7 +9,7 @@ const OWN_DATA = `So the recording may hold your login and personal data, does n
 
 export const isUntracked = (path: string): boolean => spawnSync('git', ['ls-files', '--error-unmatch', '--', path]).status !== 0;
 
-/** If no file was seen to be `opened`, the service's copy of SQLite may be out of reach, and use any file. */
+/** `opened` is empty if Lightcone cannot trace the service's SQLite. Any database of the project may then be in use. */
 export function printSqliteNotices(job: RecordJob, opened: readonly string[] = []): void {
   if (job.program.databases.some(({ kind }) => kind !== 'redis')) return;
   const mayBeUsed = (path: string): boolean => opened.length === 0 || opened.includes(resolve(path));

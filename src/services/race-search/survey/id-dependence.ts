@@ -7,7 +7,7 @@ import type { Survey } from './survey.ts';
 /** With each kind of id, in turn. A write may also depend on the time, or on chance. */
 const RUNS = 4;
 
-/** The tables that the operation changes only with the ids that its database would give. `solo` is its run with large ids. */
+/** The tables that the operation changes with normal ids, but not with large ids. `solo` is its run with large ids. */
 export function* tablesHiddenByIds(survey: Survey, { places = [], isSingleUse }: RecordedOperation, solo: Trial): Work<readonly string[]> {
   const { experiment, outcome } = solo;
   const isChanged = (changes: readonly Change[], place: string): boolean => changes.some(({ table }) => table === place);

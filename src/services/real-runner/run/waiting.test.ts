@@ -18,10 +18,10 @@ function waitBesideSleepingThread(unreadMessages: number): Promise<boolean> {
   return waiting.until(() => proxy.messageCount === 3, 60_000);
 }
 
-it('a silent statement of SQLite is a lock wait, which ends the wait for its request', async () => {
+it('a running SQLite statement that sends no messages is treated as waiting for a lock', async () => {
   expect(await waitBesideSleepingThread(0)).toBe(false);
 });
 
-it('a statement of SQLite whose end is still to be read is no lock wait', async () => {
+it('a SQLite connection with unread messages is not treated as waiting for a lock', async () => {
   expect(await waitBesideSleepingThread(3)).toBe(true);
 });
