@@ -10,12 +10,12 @@ import { readSources } from '../test/tidy/source.ts';
 import { apiPage } from './api/page.ts';
 import { benchPage } from './bench-page.ts';
 import { newestRecords } from './bench-record.ts';
-import { comparisonPage } from './comparison/page.ts';
 import { drillTableText } from './drills/table/table.ts';
 import { effectWordsFile } from './effect-words.ts';
 import { levelTable } from './levels.ts';
 import { builtModules, isPure, layerOf, root } from './modules.ts';
 import { proofTable } from './proofs/record.ts';
+import { protocolCostsPage } from './protocol-costs/page.ts';
 import { raftPaperPage } from './raft-paper.ts';
 import { alertsPage, commandsPage, systemsPage } from './reference-pages.ts';
 
@@ -88,7 +88,7 @@ export const pages: { readonly [path: string]: (before: string) => string } = {
   'docs/reference/alerts.md': alertsPage,
   'docs/reference/api.md': apiPage,
   'docs/reference/commands.md': commandsPage,
-  'docs/reference/comparison.md': comparisonPage,
+  'docs/reference/protocol-costs.md': protocolCostsPage,
   'docs/reference/errors.md': errorsPage,
   'docs/reference/plan.md': planReference,
   'docs/reference/plan.schema.json': () => `${JSON.stringify(planSchema, null, 2)}\n`,
@@ -108,6 +108,6 @@ export const pages: { readonly [path: string]: (before: string) => string } = {
 /** The pages that take seconds to generate. slow-pages.ci.ts checks them; `npm test` checks the others. */
 export const slowPages: readonly string[] = [
   'docs/reference/modules.md',
-  'docs/reference/comparison.md',
+  'docs/reference/protocol-costs.md',
   'docs/guides/stores-without-a-leader.md',
 ];

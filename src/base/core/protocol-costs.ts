@@ -1,4 +1,4 @@
-/** What an operation costs in messages, by protocol and size. `tools/comparison` holds the formulas against the simulator. */
+/** What an operation costs in messages, by protocol and size. `tools/protocol-costs` holds the formulas against the simulator. */
 
 export const planProtocols = ['raft', 'paxos', 'pbft', 'tendermint', '2pc', 'quorum', 'causal', 'eventual'] as const;
 export type PlanProtocol = (typeof planProtocols)[number];

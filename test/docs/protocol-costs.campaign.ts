@@ -1,9 +1,9 @@
 /** The counted costs of all protocols are those of their papers; what is counted depends on what is sent. */
 import { describe, expect, it } from 'vitest';
-import { measureCost } from '../../tools/comparison/measure.ts';
-import { membershipCost } from '../../tools/comparison/membership.ts';
-import { measureAll } from '../../tools/comparison/page.ts';
-import { type ComparedSubject, compared } from '../../tools/comparison/rows.ts';
+import { measureCost } from '../../tools/protocol-costs/measure.ts';
+import { membershipCost } from '../../tools/protocol-costs/membership.ts';
+import { measureAll } from '../../tools/protocol-costs/page.ts';
+import { type ComparedSubject, compared } from '../../tools/protocol-costs/rows.ts';
 
 const rows = measureAll();
 

@@ -1,4 +1,4 @@
-/** The comparison as a page. Every number in it was counted in a run; the formulas beside them are those of the papers. */
+/** The page of the protocols' costs. Every number in it was counted in a run; the formulas beside them are those of the papers. */
 
 import { comparedTimes } from '../../src/simulator/index.ts';
 import { type Cost, measureCost } from './measure.ts';
@@ -8,7 +8,7 @@ import { takeOverMs } from './take-over.ts';
 
 const MESSAGE_US = 10;
 
-const HEADER = `# The protocols compared
+const HEADER = `# The costs of protocols
 
 \`npm run docs\` runs every protocol in the simulator and writes this page. A test repeats the runs and compares the counts with the formulas.
 
@@ -77,7 +77,7 @@ const seconds = (ms: number): string => (ms / 1000).toFixed(1);
 const membershipRow = ({ members, messages, firstMs, allMs }: MembershipCost): string =>
   row([members, messages.toFixed(1), seconds(firstMs), Math.round(allMs - firstMs)]);
 
-export function comparisonPage(): string {
+export function protocolCostsPage(): string {
   return [
     HEADER,
     '',
