@@ -1,11 +1,12 @@
 /**
  * A vitest reporter: the slowest files, why tests were skipped, and the counts that `.ci/run` adds up. It is active where
  * LIGHTCONE_SUITE names a level, and writes to `.lightcone/results`. It also keeps a file there that says how far the run
- * is, which is printed if the run has to be ended.
+ * is, which is printed if the run has to be ended. Each failure is appended to a log there, so that the next run does not lose it.
  */
-import { mkdirSync, writeFileSync } from 'node:fs';
+import { appendFileSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import type { Reporter, TestCase, TestModule, TestRunEndReason, Vitest } from 'vitest/node';
+import type { Reporter, SerializedError, TestCase, TestModule, TestRunEndReason, Vitest } from 'vitest/node';
+import { describeFailure, type Failure, failuresOf, summarizeFailures } from './failures.ts';
 import { root } from './modules.ts';
 
 /** One line for each file, the slowest first. Files run side by side, so the sum exceeds the time of the run. */
@@ -52,20 +53,12 @@ function counts(modules: readonly TestModule[], unhandled: number): { passed: nu
   return { passed, failed, skipped };
 }
 
-/** Files that never got to their tests stand for themselves. */
-function failedNames(modules: readonly TestModule[]): string[] {
-  return modules.flatMap((module) => {
-    const tests = [...module.children.allTests('failed')].map(({ fullName }) => `${module.relativeModuleId}: ${fullName}`);
-    return tests.length === 0 && module.state() === 'failed' ? [module.relativeModuleId] : tests;
-  });
-}
-
-function write(name: string, lines: readonly string[]): void {
+function write(name: string, lines: readonly string[], save: typeof appendFileSync = writeFileSync): void {
   const level = process.env.LIGHTCONE_SUITE;
   if (level === undefined) return;
   const folder = join(root, '.lightcone', 'results');
   mkdirSync(folder, { recursive: true });
-  writeFileSync(join(folder, `${level}-${name}`), lines.map((line) => `${line}\n`).join(''));
+  save(join(folder, `${level}-${name}`), lines.map((line) => `${line}\n`).join(''));
 }
 
 export default class SummaryReporter implements Reporter {
@@ -73,7 +66,9 @@ export default class SummaryReporter implements Reporter {
   #files = 0;
   #ended = 0;
   readonly #running = new Set<string>();
-  readonly #failed: string[] = [];
+  readonly #failures: Failure[] = [];
+  /** The files that each shared worker has run. A test that passes alone may depend on what they have left behind. */
+  readonly #filesOfWorkers = new Map<string, string[]>();
 
   onInit(vitest: Vitest): void {
     this.#isFilteredByTitle = vitest.config.testNamePattern !== undefined;
@@ -81,6 +76,7 @@ export default class SummaryReporter implements Reporter {
 
   onTestRunStart(files: readonly unknown[]): void {
     this.#files = files.length;
+    write('failed', []);
   }
 
   onTestModuleQueued(module: TestModule): void {
@@ -91,19 +87,30 @@ export default class SummaryReporter implements Reporter {
   onTestModuleEnd(module: TestModule): void {
     this.#running.delete(module.relativeModuleId);
     this.#ended++;
-    this.#failed.push(...failedNames([module]));
+    const worker = `${module.project.name} ${module.diagnostic().concurrencyId}`;
+    const earlierFiles = this.#filesOfWorkers.get(worker) ?? [];
+    this.#keep(failuresOf(module), earlierFiles);
+    if (!module.project.config.isolate) this.#filesOfWorkers.set(worker, [...earlierFiles, module.relativeModuleId]);
     this.#writeProgress();
+  }
+
+  #keep(failures: readonly Failure[], earlierFiles: readonly string[]): void {
+    if (failures.length === 0) return;
+    this.#failures.push(...failures);
+    const history = earlierFiles.length === 0 ? [] : [`earlier in its process: ${earlierFiles.join(' ')}`];
+    write('failure-log', [`== ${new Date().toISOString()}`, ...failures.flatMap(describeFailure), ...history], appendFileSync);
+    write('failed', summarizeFailures(this.#failures));
   }
 
   #writeProgress(): void {
     write('progress', [
       `${this.#ended} of ${this.#files} files had ended`,
       ...[...this.#running].map((path) => `still running: ${path}`),
-      ...this.#failed.map((name) => `failed: ${name}`),
+      ...this.#failures.map(({ name }) => `failed: ${name}`),
     ]);
   }
 
-  onTestRunEnd(modules: readonly TestModule[], unhandled: readonly unknown[], reason: TestRunEndReason): void {
+  onTestRunEnd(modules: readonly TestModule[], unhandled: readonly SerializedError[], reason: TestRunEndReason): void {
     const level = process.env.LIGHTCONE_SUITE;
     if (level === undefined) return;
     const result = counts(modules, unhandled.length);
@@ -113,10 +120,8 @@ export default class SummaryReporter implements Reporter {
     const skips = this.#isFilteredByTitle ? [] : skipped(modules);
     if (skips.length > 0) console.log(['\n== skipped', ...skips].join('\n'));
     write('times', times);
-    write(
-      'failed',
-      failedNames(modules).map((name) => `failed: ${name}`),
-    );
+    if (unhandled.length > 0) this.#keep([{ name: 'outside the tests', errors: unhandled }], []);
+    if (this.#failures.length > 0) console.log(`\n== the whole messages of failures are in .lightcone/results/${level}-failure-log`);
     write('vitest', [`${result.passed} ${result.failed} ${result.skipped}`]);
   }
 }
