@@ -5,22 +5,37 @@ import { rulesWith, runbookText } from '../src/production/watch/index.ts';
 
 const everyVerb = await Promise.all(verbs.map(loaded));
 
+type Verb = (typeof everyVerb)[number];
+type Option = Verb['options'][number];
+
+const optionsOf = ({ options, optionGroups }: Verb): readonly Option[] => optionGroups?.flatMap((group) => group.options) ?? options;
+const helpOf = ({ name, summary, min, max, choices, default: preset }: Option): string =>
+  JSON.stringify([name, summary, min, max, choices, preset]);
+
+/** Refers to the first command that has the same option, unless the option has several meanings there, or a short explanation. */
+function explainedOnce(option: Option, verb: Verb): Option {
+  const first = everyVerb.find((other) => optionsOf(other).some((each) => helpOf(each) === helpOf(option)));
+  if (first === undefined || first === verb || option.summary.split(' ').length <= 5) return option;
+  const { name, kind, value = 'VALUE' } = option;
+  if (optionsOf(first).filter((each) => each.name === name).length > 1) return option;
+  return { name, kind, value, summary: `as for \`${first.name}\`` };
+}
+
+/** The help of a command, without its examples. */
+function commandText(verb: Verb): string {
+  const { optionGroups = [{ heading: 'Options', options: verb.options }] } = verb;
+  const groups = optionGroups.map(({ heading, options }) => ({ heading, options: options.map((option) => explainedOnce(option, verb)) }));
+  return verbHelp({ ...verb, optionGroups: groups, examples: [] }, 120).replace(/\n {2}--help .*/, '');
+}
+
 export function commandsPage(): string {
-  const parts = everyVerb.flatMap((verb) => [
-    `## lightcone ${verb.name}`,
-    '',
-    '```text',
-    verbHelp(verb, 80).replace(/\n {2}--help .*/, ''),
-    '```',
-    '',
-  ]);
   return [
     '# Commands',
     '',
-    'The output of `lightcone help COMMAND`, which `--help` after a command prints too. `npm run docs` generates this page from `src/cli`.',
-    'A guide says [when to use `simulate`, `check` or `validate`](../guides/choosing.md).',
+    'The arguments and options of each command. `lightcone help COMMAND` prints them with examples, and so does `--help` after a command.',
+    'A guide says [when to use `simulate`, `check` or `validate`](../guides/choosing.md). `npm run docs` generates this page from `src/cli`.',
     '',
-    ...parts,
+    ...everyVerb.flatMap((verb) => [`## lightcone ${verb.name}`, '', '```text', commandText(verb), '```', '']),
   ].join('\n');
 }
 

@@ -1,4 +1,4 @@
-/** Finds the declaration behind a public name by following re-exports, and prints its comment and signature. */
+/** Finds the declaration behind a public name by following re-exports, and returns its comment, parameters and members. */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { isTree, nameOf, resolveImport, type SourceFile, sourceFile, type Tree } from '../../test/tidy/source.ts';
@@ -10,8 +10,10 @@ export interface Declaration {
   readonly summary: string;
   /** The code after `@example`. */
   readonly example: string | null;
-  /** The declaration without bodies and without members that are not public. */
-  readonly signature: string;
+  /** The names of a function's parameters, with `?` after optional ones. Null for other declarations. */
+  readonly parameters: readonly string[] | null;
+  /** The names of the public members of a class or interface, without inherited ones. */
+  readonly members: readonly string[];
 }
 
 const parsed = new Map<string, SourceFile>();
@@ -46,7 +48,8 @@ function findDeclaration(file: SourceFile, name: string): Omit<Declaration, 'nam
     return {
       summary: summary.trim(),
       example: example?.replace(/^```ts\n|\n```\s*$/g, '') ?? null,
-      signature: signatureOf(file, declared),
+      parameters: parametersOf(file, declared),
+      members: membersOf(file, declared),
     };
   }
   throw new Error(`${file.path} does not export ${name}`);
@@ -60,35 +63,23 @@ function commentBefore({ text }: SourceFile, node: Tree): string {
 
 const commentText = (comment: string): string => comment.replace(/^\/\*\*\s*|\s*\*\/$/g, '').replace(/^ *\* ?/gm, '');
 
-/** The text of `node` up to the body of the function `callable`. */
-function withoutBody({ text }: SourceFile, node: Tree, callable: Tree): string {
-  const end = isTree(callable.body) ? callable.body.start : callable.end;
-  return text.slice(node.start, end).replace(/\s*(=>[\s(]*)?$/, '');
+function parameterName(file: SourceFile, parameter: Tree): string {
+  if (isTree(parameter.left)) return `${parameterName(file, parameter.left)}?`;
+  const end = isTree(parameter.typeAnnotation) ? parameter.typeAnnotation.start : parameter.end;
+  return file.text.slice(parameter.start, end);
 }
 
-function signatureOf(file: SourceFile, node: Tree): string {
-  const { id, init } = node;
-  if (node.type === 'FunctionDeclaration') return withoutBody(file, node, node);
-  if (node.type === 'ClassDeclaration') return classSignature(file, node);
-  if (!isTree(init) || !isTree(id)) return file.text.slice(node.start, node.end);
-  if (init.type === 'ArrowFunctionExpression') return `function ${nameOf(id)}${withoutBody(file, init, init).replace(/^async /, '')}`;
-  return `const ${file.text.slice(id.start, id.end)}`;
+function parametersOf(file: SourceFile, node: Tree): string[] | null {
+  const { params } = isTree(node.init) ? node.init : node;
+  return Array.isArray(params) ? (params as Tree[]).map((parameter) => parameterName(file, parameter)) : null;
 }
 
-function classSignature(file: SourceFile, node: Tree): string {
-  const isPublic = ({ key, accessibility }: Tree): boolean =>
-    isTree(key) && key.type !== 'PrivateIdentifier' && accessibility !== 'private';
+function membersOf(file: SourceFile, node: Tree): string[] {
+  if (node.type !== 'ClassDeclaration' && node.type !== 'TSInterfaceDeclaration') return [];
+  const isPublic = ({ key, kind, accessibility }: Tree): boolean =>
+    isTree(key) && key.type === 'Identifier' && kind !== 'constructor' && accessibility !== 'private';
   // The published declarations leave these out too (`stripInternal`).
   const isInternal = (member: Tree): boolean => commentBefore(file, member).includes('@internal');
   const shown = ((node.body as Tree).body as Tree[]).filter((member) => isPublic(member) && !isInternal(member));
-  const members = shown.map((member) => {
-    const { value } = member;
-    const comment = commentBefore(file, member);
-    const head =
-      member.type === 'MethodDefinition' && isTree(value)
-        ? withoutBody(file, member, value)
-        : file.text.slice(member.start, isTree(value) ? value.start : member.end);
-    return `${comment === '' ? '' : `  ${comment}\n`}  ${head.replace(/\s*[=;]\s*$/, '')};\n`;
-  });
-  return `${withoutBody(file, node, node)} {\n${members.join('')}}`;
+  return [...new Set(shown.map(({ key }) => nameOf(key)))];
 }

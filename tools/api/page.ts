@@ -36,15 +36,14 @@ export function documentedNames(uses: readonly Use[] = usesInPages()): Map<strin
   return new Map(entries.map((entry) => [entry, sortedSet(namesOf(entry)).map((name) => declarationOf(entry, name))]));
 }
 
-function section({ name, summary, signature, example }: Declaration, pages: readonly string[]): string {
+function section({ name, summary, parameters, members }: Declaration, pages: readonly string[]): string {
   const links = sortedSet(pages).map((page) => `[${posix.basename(page, '.md')}](${posix.relative('docs/reference', page)})`);
   return [
     `### ${name}`,
-    summary,
-    `\`\`\`ts\n${signature}\n\`\`\``,
-    ...(example === null ? [] : ['Example:', `\`\`\`ts\n${example}\n\`\`\``]),
-    ...(links.length === 0 ? [] : [`Used in: ${links.join(', ')}.`]),
-  ].join('\n\n');
+    parameters === null ? summary : `\`${name}(${parameters.join(', ')})\`: ${summary}`,
+    ...(members.length === 0 ? [] : [`Members: ${members.map((member) => `\`${member}\``).join(', ')}.`]),
+    ...(links.length === 0 ? [] : [`See ${links.join(', ')}.`]),
+  ].join('\n');
 }
 
 const introduction = `# API
@@ -55,16 +54,14 @@ its modules. Like \`lightcone/programs\`, it also raises Vitest's default timeou
 
 When you bundle for Node.js, mark \`pg\`, \`ws\`, \`highs\` and \`@nats-io/*\` as external. The testing tools start files of the package, so do not bundle those.
 
-This page lists the root entry and the names that the manual imports. The entry points export more, with comments that your editor
-shows. It strikes out the internal ones as deprecated. Every exported name stays in later releases. \`npm run docs\` generates this page from the source.`;
+This page lists the root entry and the names that the manual imports. The package's declarations, which your editor shows, have the types, describe each member
+and option, and give an example for each name of the root entry. The entry points export more names, of which your editor strikes out the internal ones as deprecated.
+Every exported name stays in later releases. \`npm run docs\` generates this page from the source.`;
 
 export function apiPage(): string {
   const uses = usesInPages();
   const entries = [...documentedNames(uses)];
-  const rows = entries.map(
-    ([entry, names]) => `| \`${entry}\` | ${names.map(({ name }) => `[${name}](#${name.toLowerCase()})`).join(', ')} |`,
-  );
   const pagesUsing = (wanted: string): string[] => uses.filter(({ name }) => name === wanted).map(({ page }) => page);
   const sections = entries.flatMap(([entry, names]) => [`## ${entry}`, ...names.map((one) => section(one, pagesUsing(one.name)))]);
-  return `${[introduction, ['| entry point | names |', '|---|---|', ...rows].join('\n'), ...sections].join('\n\n')}\n`;
+  return `${[introduction, ...sections].join('\n\n')}\n`;
 }

@@ -17,8 +17,7 @@ const OPERATIONS = 15;
 
 export interface Cost {
   readonly acknowledged: number;
-  /** An operation's messages between servers, by type, ascending by name; whole numbers unless the protocol varies. */
-  readonly byType: { readonly [type: string]: number };
+  /** An operation's messages between servers; a whole number unless the protocol varies. */
   readonly messages: number;
   /** Messages from and to the client. */
   readonly clientMessages: number;
@@ -156,7 +155,6 @@ function summed(nodes: number, busy: readonly (readonly Sent[])[], idle: readonl
   const servers = Array.from({ length: nodes }, (_, i) => i + 1);
   const listed = (type: string): boolean => type === '' || byType[type] !== undefined;
   return {
-    byType,
     messages: Object.values(byType).reduce((sum, count) => sum + count, 0),
     clientMessages: net(({ type }) => (type === '' ? 1 : 0)),
     bytes: net(({ type, bytes }) => (listed(type) ? bytes : 0)),

@@ -6,22 +6,19 @@ import { type MembershipCost, membershipCost } from './membership.ts';
 import { type ComparedSubject, compared } from './rows.ts';
 import { takeOverMs } from './take-over.ts';
 
-const MESSAGE_US = 10;
-
 const HEADER = `# The costs of protocols
 
 \`npm run docs\` runs every protocol in the simulator and writes this page. A test repeats the runs and compares the counts with the formulas.
 
 One client sends one write (or broadcast) after another, with long pauses. Every message takes one *delay*, no message is lost, and disks take
-no time. Messages are not combined. Messages without a request (heartbeats, gossip) are subtracted and shown in the last column.
+no time. Messages are not combined. The figures are medians of the operations. A cell has one figure for each number of servers, or a single figure if all are equal.
 
-* *messages*: between servers, for one operation; *of which*: by type.
+* *messages*: between servers, for one operation.
 * *delays*: from the client's request to its answer, including the two delays of the client. Signatures take time too: 40 µs to make, 110 µs to check.
 * *bytes*: of these messages, in the protocol's own encoding. Proofs are symbolic names of 20 characters.
-* *busiest*: messages that the most loaded server sends and receives for an operation, including the client's. At ${MESSAGE_US} µs each
-  they limit *operations a second* without batching. \`bench/\` measures what a processor achieves.
-* *down*: servers that are dead from the start, as many as the protocol tolerates. None of them is the leader. Figures are medians of the operations.
-  Tendermint's proposer rotates, so with d of n servers down, about every n-th height waits for a timeout. The median does not show this.
+* *busiest*: messages that the most loaded server sends and receives for an operation, including the client's. Without batching they limit
+  the throughput: ten messages of 10 µs each allow 10,000 operations a second. \`bench/\` measures what a processor achieves.
+* *idle*: messages a second without a request, such as heartbeats and gossip. They are subtracted from the other figures.
 
 Not included: the card games, and proof of work, whose cost is work and whose latency is random (\`npx lightcone simulate nakamoto\`).`;
 
@@ -46,31 +43,40 @@ function costOf({ subject, settings }: ComparedSubject, nodes: number, down: num
   return measureCost({ subject, settings: settings(nodes), nodes, faults });
 }
 
-const kinds = ({ byType }: Cost): string =>
-  Object.entries(byType)
-    .map(([type, count]) => `${count} ${type}`)
-    .join(', ');
-
 const row = (cells: readonly (string | number)[]): string => `| ${cells.join(' | ')} |`;
-const table = (names: readonly string[], rows: readonly string[]): string[] => [row(names), row(names.map(() => '---')), ...rows];
+const table = (names: readonly string[], rows: readonly string[]): string[] => [row(names), `|${'---|'.repeat(names.length)}`, ...rows];
 
-function countedRow({ protocol, nodes, down, cost }: ComparedRow): string {
-  const { messages, delays, bytes, busiest, idlePerSecond } = cost;
-  const rate = Math.round(1e6 / (busiest * MESSAGE_US));
-  const shown = protocol.delays === null ? '-' : Math.round(delays * 10) / 10;
-  return row([protocol.name, nodes, down, messages, kinds(cost), shown, bytes, busiest, rate, idlePerSecond]);
+/** A figure for each size of the cluster, or a single figure if all are equal. */
+const cell = (figures: readonly (string | number)[]): string => (new Set(figures).size === 1 ? `${figures[0]}` : figures.join(', '));
+
+type Column = readonly [name: string, text: (sizes: readonly ComparedRow[]) => string];
+const column = (name: string, figure: (row: ComparedRow) => string | number): Column => [name, (sizes) => cell(sizes.map(figure))];
+
+const SERVERS = column('servers', ({ nodes }) => nodes);
+const DOWN = column('down', ({ down }) => down);
+const COSTS = [
+  column('messages', ({ cost }) => cost.messages),
+  column('delays', ({ protocol, cost }) => (protocol.delays === null ? '-' : Math.round(cost.delays * 10) / 10)),
+  column('bytes', ({ cost }) => cost.bytes),
+  column('busiest', ({ cost }) => cost.busiest),
+  column('idle', ({ cost }) => cost.idlePerSecond),
+];
+
+/** One line for each protocol. */
+function countedTable(rows: readonly ComparedRow[], columns: readonly Column[]): string[] {
+  const lines = [...new Set(rows.map(({ protocol }) => protocol))].map((subject) => {
+    const sizes = rows.filter(({ protocol }) => protocol === subject);
+    return row([subject.name, ...columns.map(([, text]) => text(sizes))]);
+  });
+  return table(['protocol', ...columns.map(([name]) => name)], lines);
 }
 
 function formulaRow({ name, survives, messages, delays }: ComparedSubject): string {
   return row([name, survives, messages.text, messages.source, delays?.text ?? 'rounds of time', delays?.source ?? '']);
 }
 
-function takeOverRows(protocol: ComparedSubject): string[] {
-  return protocol.sizes.map((nodes) => {
-    const ms = takeOverMs(protocol, nodes);
-    return row([protocol.name, nodes, ms, (ms / comparedTimes.timeoutMs).toFixed(1)]);
-  });
-}
+const takeOverRow = (protocol: ComparedSubject): string =>
+  row([protocol.name, cell(protocol.sizes), cell(protocol.sizes.map((nodes) => takeOverMs(protocol, nodes)))]);
 
 const GROUPS = [5, 20, 100];
 const seconds = (ms: number): string => (ms / 1000).toFixed(1);
@@ -78,6 +84,9 @@ const membershipRow = ({ members, messages, firstMs, allMs }: MembershipCost): s
   row([members, messages.toFixed(1), seconds(firstMs), Math.round(allMs - firstMs)]);
 
 export function protocolCostsPage(): string {
+  const measured = measureAll();
+  const allUp = measured.filter(({ down }) => down === 0);
+  const someDown = measured.filter(({ down }) => down > 0);
   return [
     HEADER,
     '',
@@ -87,30 +96,23 @@ export function protocolCostsPage(): string {
     '',
     '## What was counted',
     '',
-    ...table(
-      [
-        'protocol',
-        'servers',
-        'down',
-        'messages',
-        'of which',
-        'delays',
-        'bytes',
-        'busiest',
-        'operations a second',
-        'idle messages a second',
-      ],
-      measureAll().map(countedRow),
-    ),
+    ...countedTable(allUp, [SERVERS, ...COSTS]),
+    '',
+    '## With servers down',
+    '',
+    "As many servers as the protocol tolerates are dead from the start. None of them is the leader. Tendermint's proposer rotates, so with d of n",
+    'servers down, about every n-th height waits for a timeout. The median does not show this.',
+    '',
+    ...countedTable(someDown, [SERVERS, DOWN, ...COSTS]),
     '',
     '## When the leader dies',
     '',
     `A client sends a write at the moment when the leader (primary, proposer) dies. All timeouts are ${comparedTimes.timeoutMs} ms. The table shows the milliseconds`,
     'until the write is acknowledged, as the median of nine seeds. Multi-Paxos checks the connections in rounds of one timeout, and needs up to three.',
     '',
-    ...table(['protocol', 'servers', 'ms', 'timeouts'], compared.filter(({ takeOver }) => takeOver).flatMap(takeOverRows)),
+    ...table(['protocol', 'servers', 'ms'], compared.filter(({ takeOver }) => takeOver).map(takeOverRow)),
     '',
-    '## Who is there',
+    '## Membership',
     '',
     'Membership by gossip (SWIM) answers no writes. Each member pings another one every second, however large the group is. A member that does not',
     'answer is suspected for some seconds before it is called dead. The last two columns show when the first member says so, and how much later all do.',
