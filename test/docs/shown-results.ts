@@ -195,7 +195,6 @@ export const shownResults: { readonly [command: string]: ShownResult } = {
   'simulate causal --nodes 2 --mutant ignores-tokens': { ...finds('read-your-writes'), ci: false },
   'simulate cart --seeds 100': { ...noViolation, ci: false },
   'simulate cart --mutant naive': { ...finds('meaning') },
-  'simulate cart --mutant silent-context': { ...finds('meaning'), ci: false },
   'simulate chat --scenario examples/chat/three-days.yaml': { ...holds('causal-order'), ci: false },
   'simulate quorum': { ...noViolation, ci: false, all: '--seeds 200' },
   'simulate quorum --mutant anybody-counts': { ...finds('fresh-reads'), ci: false },

@@ -2,7 +2,7 @@
 import { exitCodes, LightconeError } from '../../src/base/core/index.ts';
 import type { Drill } from './drill.ts';
 import { drills } from './drills.ts';
-import { recoveryDrillsNamed, runRecoveryDrills } from './recover/recovery-drills.ts';
+import { recoveryDrills, recoveryDrillsNamed, runRecoveryDrills } from './recover/recovery-drills.ts';
 import type { DrillRow } from './table/row.ts';
 import { runRow } from './table/run-row.ts';
 import { drillList, drillTable } from './table/table.ts';
@@ -10,13 +10,15 @@ import { drillList, drillTable } from './table/table.ts';
 function named(name: string): Drill {
   const drill = Object.hasOwn(drills, name) ? drills[name] : undefined;
   if (drill !== undefined) return drill;
-  const listed = Object.entries(drills).map(([each, { about }]) => `${each} (${about})`);
-  throw new LightconeError(
-    'LC_USAGE',
-    `there is no drill ${JSON.stringify(name)}; there are those of \`npm run drill -- list\` and of docs/testing/drills.md, and ${listed.join(', ')}`,
-    { name },
-  );
+  throw new LightconeError('LC_USAGE', `there is no drill ${JSON.stringify(name)}; \`npm run drill -- list\` names them all`, { name });
 }
+
+/** One line for each drill of `watch` and of `recover`. */
+const allDrills = (): string[] => [
+  ...drillList(),
+  ...Object.entries(drills).map(([name, { about, withinMs }]) => `${name}: ${about}; expects an alert within ${withinMs / 1000} s`),
+  ...recoveryDrills.map(({ name, situation }) => `${name}: ${situation}`),
+];
 
 async function carriedOut({ about, withinMs, run }: Drill): Promise<number> {
   console.log(`Drill: ${about}.\n`);
@@ -56,7 +58,7 @@ async function runRows(rows: readonly DrillRow[]): Promise<number> {
 try {
   const rows = rowsNamed(process.argv.slice(2));
   const recoveries = recoveryDrillsNamed(process.argv.slice(2));
-  if (process.argv[2] === 'list') console.log(drillList().join('\n'));
+  if (process.argv[2] === 'list') console.log(allDrills().join('\n'));
   else if (recoveries.length > 0) process.exitCode = await runRecoveryDrills(recoveries);
   else process.exitCode = rows.length > 0 ? await runRows(rows) : await carriedOut(named(process.argv[2] ?? ''));
 } catch (error) {

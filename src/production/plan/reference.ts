@@ -14,7 +14,7 @@ export function planReference(): string {
   const part = (name: string, schema: JsonSchema | undefined): string => `### \`${name}\`\n\n${schemaFields(schema ?? {})}`;
   return `${[
     '# Plans',
-    'What `npx lightcone plan FILE` reads: YAML 1.2 or JSON, with the schema [plan.schema.json](plan.schema.json). `npm run docs` generates this page. [Planning](../guides/planning.md) explains the answers.',
+    '[`plan FILE`](../guides/planning.md) reads YAML 1.2 or JSON, with the schema [plan.schema.json](plan.schema.json). `npm run docs` generates this page.',
     schemaFields(planSchema),
     part('nodes[i]', items(properties.nodes)),
     ...systemNames.map((name) => part(name, properties[name])),
@@ -24,12 +24,10 @@ export function planReference(): string {
     part('data[i]', items(properties.data)),
     part('practices', properties.practices),
     '## Kinds of data',
+    '`plan` prints the reason for each recommendation, and why it does not choose the next model.',
     table(
-      ['`kind`', 'examples', 'recommended', 'because', 'why not the next'],
-      dataKinds.map((kind) => {
-        const { examples, model, because, next, whyNot } = adviceFor(kind);
-        return [`\`${kind}\``, examples, model, because, `${next}: ${whyNot}`];
-      }),
+      ['`kind`', 'examples', 'recommended'],
+      dataKinds.map((kind) => [`\`${kind}\``, adviceFor(kind).examples, adviceFor(kind).model]),
     ),
     '## What each model costs',
     table(

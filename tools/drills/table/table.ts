@@ -32,11 +32,11 @@ function expectation({ expected }: DrillRow): string {
 export const drillList = (): string[] =>
   drillTable.flatMap(({ rows }) => rows.map((row) => `${row.name}: ${row.situation}; expects ${expectation(row)}`));
 
-/** The alerts that the drills of each system test. */
+/** The number of drills of each system. */
 export function drillTableText(): string {
   const lines = drillTable.map(({ system, rows }) => {
-    const alerts = rows.flatMap(({ expected }) => ('quiet' in expected ? [] : [`\`${expected.alert}\``]));
-    return `| ${system} | ${alerts.length} | ${[...new Set(alerts)].sort().join(', ')} | ${rows.length - alerts.length} |`;
+    const harmless = rows.filter(({ expected }) => 'quiet' in expected).length;
+    return `| ${system} | ${rows.length - harmless} | ${harmless} |`;
   });
-  return ['| system | faults | alerts that they must raise | harmless situations |', '|---|---|---|---|', ...lines].join('\n');
+  return ['| system | faults | harmless situations |', '|---|---|---|', ...lines].join('\n');
 }

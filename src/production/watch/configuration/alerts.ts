@@ -60,7 +60,7 @@ export const alertsSchema: JsonSchema = {
   properties: {
     to: {
       type: 'object',
-      description: `who is told: ${receiverKinds.join(', ')}, each by \`url\`, \`urlFile\` or \`urlVariable\``,
+      description: `the receivers by kind: ${receiverKinds.join(', ')}`,
       additionalProperties: false,
       properties: Object.fromEntries(receiverKinds.map((kind) => [kind, receiverSchema])),
     },
@@ -73,16 +73,15 @@ export const alertsSchema: JsonSchema = {
     rules: {
       type: 'object',
       additionalProperties: ruleSchema,
-      description:
-        'alerts of your own by name, each a `measure` that is `over` or `below` a limit (also `labels`, `forMs`, `severity`, `link`)',
+      description: 'alerts of your own by name; a rule replaces the built-in alert of the same name',
     },
     objective: {
       type: 'object',
       additionalProperties: false,
       description: 'the `share` of writes that must be visible everywhere `withinMs`; needs canaries',
       properties: {
-        share: { type: 'number', minimum: 0.5, maximum: 0.999_999, description: 'a share', default: usualObjective.share },
-        withinMs: { type: 'integer', minimum: 1, maximum: 60_000, description: 'milliseconds', default: usualObjective.withinMs },
+        share: { type: 'number', minimum: 0.5, maximum: 0.999_999, description: 'the share of writes', default: usualObjective.share },
+        withinMs: { type: 'integer', minimum: 1, maximum: 60_000, description: 'the time limit', default: usualObjective.withinMs },
       },
     },
   },

@@ -93,7 +93,7 @@ export const clustersSchema: JsonSchema = {
         default: false,
         description: 'postgres: whether a table `cluster_status` with what was seen is kept at each primary',
       },
-      plan: text('the plan of the cluster (`lightcone plan`), next to this file: writes of the canary are compared with it'),
+      plan: text('the plan of the cluster (`lightcone plan`), with which writes of the canary are compared'),
     },
     required: ['servers'],
     additionalProperties: false,

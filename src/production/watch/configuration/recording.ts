@@ -15,7 +15,7 @@ export const recordingSchema: JsonSchema = {
   type: 'object',
   description: 'where the watch keeps what it sees, for `watch export`; default: off',
   properties: {
-    folder: text('a folder of its own, next to this file or with its whole path'),
+    folder: text('a folder of its own'),
     hours: { type: 'number', minimum: 1, maximum: 8760, description: 'how long', default: 24 },
     megabytes: {
       type: 'number',

@@ -13,7 +13,7 @@ export const watchSchema: JsonSchema = {
   $id: 'urn:lightcone:watch:1',
   title: 'Lightcone watch, version 1',
   type: 'object',
-  description: 'which clusters are watched, and how',
+  description: 'which clusters are watched, and how; relative paths start in the folder of this file',
   properties: {
     watch: { const: 1, description: 'the version of this schema' },
     everyMs: { ...ms('the interval between observations'), default: EVERY_MS },

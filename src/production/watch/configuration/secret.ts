@@ -13,7 +13,7 @@ export const text = (description: string): JsonSchema => ({ type: 'string', patt
 
 /** The two fields for a secret, such as `tokenFile` and `tokenVariable`. */
 export const secretFields = (name: string, what: string): { readonly [field: string]: JsonSchema } => ({
-  [`${name}File`]: text(`a file that holds ${what}, next to this one or with its whole path`),
+  [`${name}File`]: text(`a file that holds ${what}`),
   [`${name}Variable`]: text(`the environment variable that holds ${what}`),
 });
 

@@ -12,7 +12,7 @@ export interface TlsInput extends Omit<TlsSettings, 'keyPassword'> {
 
 export const tlsSchema: JsonSchema = {
   type: 'object',
-  description: 'encrypts every connection to this cluster; files are in PEM format, next to this one or with their whole path',
+  description: 'encrypts every connection to this cluster; files are in PEM format',
   properties: {
     caFile: text('the certificates of the authorities that are trusted; without it those that Node.js trusts'),
     certificateFile: text('the client certificate, if the servers ask for one'),
