@@ -8,9 +8,11 @@ import type { RealFinding } from '../services/real-runner/index.ts';
 import { run } from './shell/main.ts';
 import type { Io } from './shell/verb.ts';
 
+export { DEFAULT_LIMIT_MS as CHECK_LIMIT_MS } from './check/program/options.ts';
 export { exampleOperations, operationsSource } from './init/definition-template.ts';
 export { programFiles } from './init/templates.ts';
 export { testFileFor } from './init/test-template.ts';
+export { COVERAGE_LIMIT_MS } from './simulate/program-options.ts';
 export { searchProtocol } from './simulate/protocol-threads.ts';
 export { protocolNamed, protocolNames } from './simulate/protocols.ts';
 

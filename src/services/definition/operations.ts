@@ -144,7 +144,7 @@ export const OPERATIONS_FIELDS: OptionFields<OperationsDefinition> = {
   timeoutMs: 'refuse',
   upgradeFrom: 'refuse',
 };
-const TIMEOUT_MS = 10_000;
+export const TIMEOUT_MS = 10_000;
 export const LONGEST_MS = 86_400_000;
 
 function checkedComparison(

@@ -17,6 +17,9 @@ import { Comparison } from './comparison.ts';
 import type { Extent } from './order/search-order.ts';
 import type { ComparisonOptions } from './result.ts';
 
+export { MOST_POINTS } from './reduction/hold-points.ts';
+export { MOST_TIMES } from './survey/made-rows.ts';
+
 /** A statement uses the column `amount`, unless it names `TABLE.COLUMN`. A row has 0 there until it is written. INSERT ignores its row. */
 export type Statement =
   | readonly ['BEGIN' | 'COMMIT' | 'ROLLBACK']

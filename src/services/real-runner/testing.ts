@@ -2,9 +2,14 @@
 export { ProcessView } from './fence/process-view.ts';
 export { startKeeper } from './keeper/keeper.ts';
 export { Authority } from './network/certificates.ts';
+export { LONGEST_POLL_PAUSE_MS } from './network/polls.ts';
+export { LONGEST_SILENCE_MS } from './own-tests/test-run.ts';
 export { SessionPool } from './parallel/session-pool.ts';
-export { openRunner } from './run/runner.ts';
-export { Session } from './run/session.ts';
+export { PATIENCE } from './run/caller.ts';
+export { LONGEST_IDLE_MS, LONGEST_START_MS } from './run/instance.ts';
+export { ABILITIES, LONG_WAIT_MS, openRunner, RECOVERY_MS } from './run/runner.ts';
+export { LONGEST_PREPARE_MS, Session } from './run/session.ts';
+export { LONGEST_STEP_MINUTES } from './run/setup.ts';
 export { queryOn } from './servers/mysql/backend.ts';
 export { type Proxied, startUsersServer } from './servers/mysql/testing.ts';
 export { openServer } from './servers/open-server.ts';

@@ -9,7 +9,7 @@ import type { Visit } from './values/place.ts';
 import { rewriteRequest } from './values/request-values.ts';
 
 export const MOST_BODY_BYTES = { request: 20 * MEGABYTE, response: 10 * MEGABYTE };
-const MOST_VALUES = 100_000;
+export const MOST_VALUES = 100_000;
 /** A walk does not visit these values of JSON, but they cost time too. */
 const UNVISITED_VALUE = /[:,[]\s*(?=null|true|false|""|[[{])/g;
 

@@ -1,8 +1,10 @@
 /** For tests: messages and entries from short descriptions. */
 import { type Effect, type Entry, listHeaders, type RequestMessage, type ResponseMessage } from './entry.ts';
 
+export { MOST_VALUES } from './body-limits.ts';
 export { headerOf } from './entry.ts';
 export { cookiesOf, type Jar, jarAfter, withCookies } from './replay/cookies.ts';
+export { TIMEOUT_MS as REPLAY_TIMEOUT_MS } from './replay/replay.ts';
 
 type Headers = { readonly [name: string]: string | readonly string[] };
 

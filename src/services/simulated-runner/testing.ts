@@ -110,6 +110,11 @@ export { checkedOperations } from '../definition/index.ts';
 export { databases } from './databases/databases.ts';
 // For `npm run docs`, which copies their words.
 export { effects } from './faults/kinds.ts';
+export { SIMULATED_TIMING } from './run/experiments/session.ts';
+export { LIMIT_MINUTES as PREPARE_LIMIT_MINUTES } from './run/preparation/run-prepare.ts';
 export { stepWords } from './run/rollout/settings.ts';
+export { LIMIT_MS as SETUP_STEP_LIMIT_MS } from './run/setup-run.ts';
 export { parseBody } from './runtime/network/stubbed-host.ts';
+export { ABILITIES } from './search/comparison/simulated-runner.ts';
+export { START_LIMIT_MS } from './search/plans/planner.ts';
 export { TestProject } from './testing/git-projects.ts';

@@ -8,7 +8,7 @@ import { parseTime } from '../../shell/duration.ts';
 import { type Command, commandLine } from '../../shell/rerun.ts';
 import type { Option } from '../../shell/verb.ts';
 
-const DEFAULT_LIMIT_MS = 30 * 60_000;
+export const DEFAULT_LIMIT_MS = 30 * 60_000;
 const MOST_INSTANCES = 15;
 /** The interruptions that need no simulated time. */
 const POSSIBLE: readonly Interruption[] = ['kill', 'reset'];

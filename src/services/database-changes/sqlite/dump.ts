@@ -4,7 +4,7 @@ import { checkChangeCount, checkSize, exactNumber, parseExactJson, type RowDelta
 import type { SqlConnection } from './connection.ts';
 
 /** A database is read wholly whenever something was written to it. */
-const LIMITS = { rows: 50_000, megabytes: 32 };
+export const LIMITS = { rows: 50_000, megabytes: 32 };
 
 export interface Column {
   readonly name: string;

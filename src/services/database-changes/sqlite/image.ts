@@ -13,7 +13,7 @@ import { type Dump, NO_DATABASE, quoteText, readDump } from './dump.ts';
 
 /** The log comes first, because a closing connection may move its pages into the database at any time. */
 const ENDINGS = ['-wal', '-journal', ''];
-const LIMITS = { rows: 500_000, megabytes: 128 };
+export const LIMITS = { rows: 500_000, megabytes: 128 };
 
 export interface Image {
   readonly files: readonly Buffer[];

@@ -13,7 +13,9 @@ import { labelOfExperiment } from '../finding.ts';
 import { type CaseContext, isEarlyOccurrence } from './context.ts';
 import { type MultiRowStatement, multiRowStatements, tableOfChange } from './multi-row-statements.ts';
 
+/** Further pairs of statements are listed as not tested. */
 const MOST_STATEMENT_PAIRS = 9;
+/** A statement that writes more rows before the shared rows is listed as not tested. */
 const MOST_LEADING_ROWS = 6;
 
 /** A statement, with the run that its call has alone. */

@@ -13,6 +13,7 @@ export type Triple = readonly [held: Profile, second: Profile, third: Profile];
 
 /** With more operations, a blind search of all triples would take too long. */
 const MOST_BLIND_OPERATIONS = 4;
+/** The experiments in which two other operations change what an operation has read without a lock. */
 const MOST_TRIPLES_PER_OPERATION = 6;
 
 /** Whether the operation reads what `rivals` change in `data` before any lock, and then writes. The findAndModify of MongoDB is mostly no lock. */

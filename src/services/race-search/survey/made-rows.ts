@@ -17,7 +17,8 @@ import { type ChangedRead, changedReadsOf, countedRowsIn, isAggregate, readsCoun
 import { type Action, actionsOf, type NearLimit, type Profile, type Survey, succeeded } from './survey.ts';
 
 const FIRST_TIMES = 128;
-const MOST_TIMES = { rows: 1024, counters: 16_384 };
+/** The further calls for which made rows may stand. Counters are cheaper to move than rows are to copy. */
+export const MOST_TIMES = { rows: 1024, counters: 16_384 };
 const MOST_MADE = { rows: 4096, bytes: 4_000_000 };
 const OWNER = /user|member|customer|account|owner|mail|_by$/i;
 

@@ -9,6 +9,7 @@ import type { Objection } from '../judge.ts';
 import { writesIn } from './made-rows.ts';
 import type { Survey } from './survey.ts';
 
+/** A race on made rows is confirmed with real calls only if reaching the limit costs no more than this. */
 const MOST_REAL = { steps: 6000, waitMs: 60_000 };
 
 /** The table or key that real calls would use up and the made rows have not, such as a pool or a second counter. */

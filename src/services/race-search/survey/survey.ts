@@ -106,7 +106,9 @@ export interface NearLimit {
 const FIRST_RIVAL_VARIANT = 10_000;
 const MOST_IDLE_WATCHES = 4;
 const SHORT_WAIT_MS = 1500;
+/** Up to this many pairs, as with eight operations, every statement is held, because requests may meet in a variable. */
 const MOST_BLIND_PAIRS = 28;
+/** In real time, that also requires that no operation has more statements than this. */
 const MOST_BLIND_STEPS_IN_REAL_TIME = 16;
 
 export const actionsOf = (operations: readonly string[]): readonly Action[] => operations.map((operation) => ({ operation, variant: 0 }));

@@ -18,7 +18,7 @@ import type { Instance } from './instance.ts';
 const LONGEST_REQUEST = 4000;
 const TIMEOUT_TICK_MS = 100;
 /** While the services compute, the timeout runs this much slower. */
-const PATIENCE = 10;
+export const PATIENCE = 10;
 
 export interface CallerParts {
   readonly timeoutMs: number;

@@ -17,9 +17,9 @@ import { describeRefusal, findRefusals } from './refused-connections.ts';
 const POLL_MS = 15;
 /** The sockets are listed this often even if their counts stay the same, since one may have replaced another. */
 const POLLS_PER_LISTING = 32;
-const LONGEST_START_MS = 600_000;
+export const LONGEST_START_MS = 600_000;
 /** A start is given up after so much time in which nothing computes. Without the fence that cannot be seen, so all time counts. */
-const LONGEST_IDLE_MS = { fenced: 30_000, open: 120_000 };
+export const LONGEST_IDLE_MS = { fenced: 30_000, open: 120_000 };
 /** After this idle time, a worker counts as started, and a port other than `PORT` as the right one. */
 const SETTLED_MS = { fenced: 300, open: 2000 };
 /** Debuggers and helpers listen on ports from here on. */

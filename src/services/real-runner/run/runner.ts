@@ -21,9 +21,10 @@ import type { Session } from './session.ts';
 import { type Observations, RealStage } from './stage.ts';
 import { CurrentStart } from './starting-states.ts';
 
-const LONG_WAIT_MS = 1500;
+export const ABILITIES: readonly Ability[] = ['kill', 'reset', 'together', 'slow-rows', 'redelivery'];
+export const LONG_WAIT_MS = 1500;
 /** Outlasts a lease or a sweeper of one minute. */
-const RECOVERY_MS = 65_000;
+export const RECOVERY_MS = 65_000;
 /** Times in whole seconds have to differ between a run and its twin. */
 const TWIN_SHIFT_MS = 1000;
 /** A login that expires sooner is renewed before an experiment. */
@@ -51,7 +52,7 @@ export async function openRunner(session: Session): Promise<RealRunner> {
 }
 
 export class RealRunner implements Runner {
-  readonly abilities: readonly Ability[] = ['kill', 'reset', 'together', 'slow-rows', 'redelivery'];
+  readonly abilities = ABILITIES;
   readonly isRealTime = true;
   readonly timing: Timing;
   readonly instanceNames: readonly string[];

@@ -23,7 +23,7 @@ import { abortable, Waiting } from './waiting.ts';
 /** For the work that a service goes on with after it listens, or after its last answer to `prepare`. */
 const SETTLE_MS = 100;
 const LONGEST_BACKOFF_MS = 5000;
-const LONGEST_PREPARE_MS = 3_600_000;
+export const LONGEST_PREPARE_MS = 3_600_000;
 const LONGEST_ANSWER = 1000;
 /** How often open transactions are waited for before the databases are put back. */
 const TRANSACTION_WAITS = 50;

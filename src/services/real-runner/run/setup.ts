@@ -7,7 +7,7 @@ import { describeEnding, describeOutput } from './output.ts';
 import { runUserCode } from './user-code.ts';
 import { abortable } from './waiting.ts';
 
-const LONGEST_STEP_MINUTES = 30;
+export const LONGEST_STEP_MINUTES = 30;
 
 /** Resolves with null, or with what went wrong. */
 async function runCommand(deployment: Deployment, step: Launch, signal: AbortSignal): Promise<string | null> {

@@ -70,7 +70,7 @@ export interface ReplayedAnswer {
 }
 
 const CONFLICT = 409;
-const TIMEOUT_MS = 120_000;
+export const TIMEOUT_MS = 120_000;
 const MAIL_POLL_MS = 100;
 /** Such a mail may never have been sent. */
 const ASSUMED_MAIL_WAIT_MS = 10_000;

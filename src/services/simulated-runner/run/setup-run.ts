@@ -26,7 +26,7 @@ import { Traffic } from './setup/traffic.ts';
 import type { Failure } from './setup/work.ts';
 import { drawProgramPlan, namesOf, serviceSubject } from './subject.ts';
 
-const LIMIT_MS = 600_000;
+export const LIMIT_MS = 600_000;
 const RARE_SEED = 0x9e37_79b9;
 const SETUP_NODE = 1;
 

@@ -10,7 +10,7 @@ import { codeOf, withRequests } from '../operation.ts';
 import { describeError } from '../operations/user-errors.ts';
 import type { RunOfProgram } from '../run-of-program.ts';
 
-const LIMIT_MINUTES = 60;
+export const LIMIT_MINUTES = 60;
 /** For the work that a service goes on with after its last answer. */
 const SETTLE_MS = 1000;
 /** After each recorded write. It outlasts the usual interval of a worker's polls. */

@@ -19,7 +19,7 @@ import { showsInRealTime } from './real-time.ts';
 
 /** Bounds the memory of a run, and the time until Ctrl-C is noticed. */
 const EXPERIMENTS_PER_RUN = 120;
-const ABILITIES: readonly Ability[] = ['kill', 'reset', 'stall', 'lag', 'together', 'redelivery', 'skip-time'];
+export const ABILITIES: readonly Ability[] = ['kill', 'reset', 'stall', 'lag', 'together', 'redelivery', 'skip-time'];
 
 /** Throws unless the run has passed, or a service has ended it. */
 function breakdownOf({ violation }: RunResult): Breakdown | null {

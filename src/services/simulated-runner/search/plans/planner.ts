@@ -22,7 +22,7 @@ import { drawOperationsPlan, linksUpTo, type PlanRequest, SLOWEST_LINK_US } from
 import { aimsOftenAtTicks, awaitingJobs, drawPeriodicPlan } from './periodic-plan.ts';
 import { runSurvey, type Surveyed } from './survey-run.ts';
 
-const START_LIMIT_MS = 120_000;
+export const START_LIMIT_MS = 120_000;
 const POLL_US = 10_000;
 /** A race between the workers of a cluster is left to the seeds, which report it as a finding. */
 const TOLERATED_WORKER_CRASHES = 3;
