@@ -16,14 +16,11 @@ function pgbench({ port }: { port: number }, ...args: readonly string[]) {
   return { child, ended: ended(child) };
 }
 
-/**
- * pgbench's own transaction for some of the branches. With the built-in script, every transaction of the loser meets one of the winner.
- * Its amounts would also fill their range, and `recover` takes such values for a numbering. Round withdrawals are no numbering or counter.
- */
+/** pgbench's own transaction for some of the branches. With the built-in script, every transaction of the loser meets one of the winner. */
 const script = (first: number, last: number) => `\\set bid random(${first}, ${last})
 \\set aid (:bid - 1) * 100000 + random(1, 100000)
 \\set tid (:bid - 1) * 10 + random(1, 10)
-\\set delta -100 * random(1, 50)
+\\set delta random(-5000, 5000)
 BEGIN;
 UPDATE pgbench_accounts SET abalance = abalance + :delta WHERE aid = :aid;
 UPDATE pgbench_tellers SET tbalance = tbalance + :delta WHERE tid = :tid;
@@ -49,7 +46,9 @@ describe.skipIf(missingFor('postgres').length > 0)('recover under load (needs Po
     pgbench(loser, '-n', '-c', '3', '-R', '300', '-T', '600', ...scriptOf(3, 3));
     const clients = pgbench(winner, '-n', '-c', '3', '-R', '100', '-T', '600', ...scriptOf(3, 4));
     // These 900 transactions end before the fence: a commit that is under way then would hold back its whole branch.
-    expect((await pgbench(loser, '-n', '-c', '3', '-R', '300', '-t', '300', ...scriptOf(1, 2)).ended).code).toBe(0);
+    expect((await pgbench(loser, '-n', '-c', '3', '-R', '300', '-t', '300', '--random-seed=1', ...scriptOf(1, 2)).ended).code).toBe(0);
+    // The seed gives no amount of 1, which would count as a reference to any balance that rose by 1, as a counter does.
+    expect(await loser.sql('SELECT count(*) FROM pgbench_history WHERE bid <= 2 AND abs(delta) = 1')).toBe('0');
     await loser.until('count(*) > 1000 FROM pgbench_history');
     const recovered = await lightcone(`${applying} --hosts hosts.json`);
     expect(recovered.code, recovered.out + recovered.err).toBe(0);

@@ -1,11 +1,12 @@
 /**
  * Finds columns that number their rows without a unique index, such as an invoice number from `max() + 1`. No constraint notices
  * that the winner has given out the same value, so a reapply looks for it. A column counts if a sequence fills it, or if the loser's
- * new values are nearly consecutive and no older row has them, in the whole table or within a scope.
+ * new values are nearly consecutive and no older row has them, in the whole table or within a scope, unless they prove to be amounts.
  */
 import type { Row, Session } from '../session.ts';
 import { literal, quoted } from '../sql-text.ts';
 import { sourceOf, type Table } from '../tables.ts';
+import { areAmounts, FEWEST_AMOUNTS } from './amounts.ts';
 import { findScopes, SCOPE_LENGTH, type Scope } from './scopes.ts';
 import { isForeignKey, type RowChange, type TableShape } from './table-identifiers.ts';
 import { isTimeType, LONGEST_SERIAL, serialOf } from './tokens.ts';
@@ -148,12 +149,26 @@ async function confirmCandidates(loser: Session, table: Table, { candidates }: C
   return candidates.filter((_, i) => answers?.[i] !== 'f').map(({ name, prefix, low, high }) => ({ name, prefix, low, high }));
 }
 
-export async function confirmNumbered(loser: Session, table: Table, survey: ColumnSurvey): Promise<readonly NumberedColumn[]> {
-  const numbered = [...(await confirmCandidates(loser, table, survey))];
+/** `hasOnlyInserts`: the loser's WAL shows that it has neither updated nor deleted a row of the table since the fork. */
+export async function confirmNumbered(
+  loser: Session,
+  table: Table,
+  survey: ColumnSurvey,
+  hasOnlyInserts: boolean,
+): Promise<readonly NumberedColumn[]> {
+  const confirmed = await confirmCandidates(loser, table, survey);
+  // A numbering may continue that of another partition, which the table's own rows do not show.
+  const showsHistory = hasOnlyInserts && table.root === table.oid && survey.changedRows >= FEWEST_AMOUNTS;
+  const numbered: NumberedColumn[] = [];
   for (const [column, samples] of survey.sampled()) {
-    if (numbered.some(({ name }) => name === column.name)) continue;
-    const scopes = await findScopes(loser, table, column.name, samples);
-    if (scopes.length > 0) numbered.push({ ...column, scopes });
+    const { name, low, high } = column;
+    const isConfirmed = confirmed.some((other) => other.name === name);
+    const mayBeAmounts = showsHistory && !table.sequences.some((sequence) => sequence.column === name);
+    const scopes = isConfirmed && !mayBeAmounts ? [] : await findScopes(loser, table, name, samples);
+    if (!isConfirmed && scopes.length === 0) continue;
+    const isInRange = `(${isInRangeSql(table, column)} OR t.${quoted(name)} BETWEEN -${high} AND -${low})`;
+    if (mayBeAmounts && (await areAmounts(loser, table, { name, isInRange, scopes }))) continue;
+    numbered.push(isConfirmed ? column : { ...column, scopes });
   }
   return numbered;
 }

@@ -15,7 +15,7 @@ export interface Scope {
 
 export const SCOPE_LENGTH = 100;
 /** A year, a month and a day. */
-const PERIOD_LENGTHS = [4, 7, 10];
+export const PERIOD_LENGTHS = [4, 7, 10];
 /** Values that are this common are quantities or states. */
 const MOST_ROWS = 10_000;
 

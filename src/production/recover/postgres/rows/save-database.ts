@@ -130,7 +130,8 @@ async function describe(
   const savedTables: SavedTable[] = [];
   const identifiers = new Map<number, TableIdentifiers>();
   for (const [table, survey] of spooled.tables) {
-    const numbered = await confirmNumbered(loser.session, table, survey);
+    const hasOnlyInserts = historyOf({ loser, winner, histories }, table.oid)?.hasLoserOnlyInserted === true;
+    const numbered = await confirmNumbered(loser.session, table, survey, hasOnlyInserts);
     const activity = activities.get(table.oid);
     const [columns, file] = [table.columns.map((column) => column.name), filenodeOf(winner.tables.get(table.oid))];
     savedTables.push({ schema: table.schema, name: table.name, columns, layout: layoutOf(table, columns), file, numbered, activity });

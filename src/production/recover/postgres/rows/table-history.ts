@@ -162,6 +162,11 @@ export class TableHistory {
     }
   }
 
+  get hasLoserOnlyInserted(): boolean {
+    const { updateCount, deletedOldRows, deletedNewRows } = this.loser.current;
+    return !this.loser.isRewritten && updateCount + deletedOldRows + deletedNewRows === 0;
+  }
+
   /** Whether the winner may have deleted any row, or changed its key. A rewrite may have been a TRUNCATE. */
   get hasWinnerLostRows(): boolean {
     const { deletedOldRows, deletedNewRows, indexChanges } = this.winner.current;
