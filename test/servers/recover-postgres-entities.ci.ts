@@ -2,6 +2,7 @@
 import { hash } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
+import { SAME_ENTITY } from '../../src/production/recover/postgres/reapply/skip-causes.ts';
 import { missingFor } from '../../tools/drills/table/programs.ts';
 import { ENTITY_CASES } from '../support/entity-cases.ts';
 import { connect, splitPostgres } from '../support/split-postgres.ts';
@@ -37,11 +38,29 @@ async function commitAll({ loser }: Split, statements: readonly string[]) {
   return xids;
 }
 
+/** The check lifts the short lock timeout of `reapply`, so that its wait for an account lasts until the test ends it. */
+const BANK = `CREATE SCHEMA bank; CREATE TABLE bank.wallets (id int PRIMARY KEY, state text); INSERT INTO bank.wallets VALUES (-88888), (-99999);
+  CREATE TABLE bank.withdrawals (payer int REFERENCES bank.wallets, CHECK (set_config('lock_timeout', '0', true) = '0'))`;
+
+/** Locks an account. Returns a function that closes the account once `reapply` waits for it, which is after the scans of `reapply`. */
+async function lockAccount({ winner }: Split, id: number) {
+  const client = await connect(winner);
+  const { rows } = await client.query('SELECT pg_backend_pid() AS pid');
+  await client.query(`BEGIN; SELECT FROM bank.wallets WHERE id = ${id} FOR UPDATE`);
+  return async () => {
+    const isAwaited = `SELECT EXISTS (SELECT FROM pg_locks WHERE NOT granted AND ${rows[0].pid} = ANY(pg_blocking_pids(pid))) AS is_awaited`;
+    await expect.poll(async () => (await client.query(isAwaited)).rows[0].is_awaited, { timeout: 500_000 }).toBe(true);
+    // The savepoint gives the update a transaction id that is newer than the snapshot of the waiting statement.
+    await client.query(`SAVEPOINT closing; UPDATE bank.wallets SET state = 'closed' WHERE id = ${id}; COMMIT`);
+  };
+}
+
 describe.skipIf(missingFor('postgres').length > 0)('two histories (needs PostgreSQL)', { timeout: 600_000 }, () => {
-  it('a write stays out if the winner touched its entity before or after the save, or if it follows a migration', async () => {
+  it('a write stays out if the winner touched its entity before or after the save or during a lock wait, or if it follows a migration', async () => {
     const split = await splitPostgres([
       'CREATE TABLE ran (name text); CREATE TABLE teams (id int PRIMARY KEY); CREATE TABLE players (team int REFERENCES teams)',
       "CREATE TABLE gate (state text); INSERT INTO gate VALUES ('shut')",
+      BANK,
       ...CASES.map(({ schema }, i) => `CREATE SCHEMA case${i}; ${inSchema(i, schema)}`),
     ]);
     const writes = CASES.flatMap(({ name, held, back }, i) =>
@@ -51,6 +70,10 @@ describe.skipIf(missingFor('postgres').length > 0)('two histories (needs Postgre
       split,
       writes.map(({ sql }) => sql),
     );
+    const withdrawals = await commitAll(split, [
+      'INSERT INTO bank.withdrawals VALUES (-88888)',
+      'INSERT INTO bank.withdrawals VALUES (-99999)',
+    ]);
     const others = await commitAll(split, [
       'INSERT INTO teams VALUES (77777)',
       "INSERT INTO players VALUES (77777); UPDATE gate SET state = 'open'",
@@ -64,7 +87,12 @@ describe.skipIf(missingFor('postgres').length > 0)('two histories (needs Postgre
     const client = await connect(split.winner);
     await client.query(`BEGIN; ${winnerWrites('after')}; COMMIT; BEGIN; SELECT FROM public.gate FOR UPDATE`);
 
-    const outcomeOf = await reapply(split, 3);
+    const closeAccount = await lockAccount(split, -88888);
+    const [outcomeOf] = await Promise.all([reapply(split, 3), closeAccount()]);
+    expect(withdrawals.map(outcomeOf)).toMatchObject([
+      { state: 'skipped', reason: expect.stringContaining(`${SAME_ENTITY} bank.wallets`) },
+      { state: 'applied' },
+    ]);
     const outcomes = xids.map((xid, i) => ({ ...outcomeOf(xid), expected: writes[i] }));
     expect(outcomes.filter(({ state, expected }) => state !== expected.state)).toEqual([]);
     expect(others.map((xid) => outcomeOf(xid).state)).toEqual(['applied', 'busy', 'skipped', 'skipped']);

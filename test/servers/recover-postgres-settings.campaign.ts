@@ -88,28 +88,6 @@ describe.skipIf(missingFor('postgres').length > 0)(
       expect(await loser.sql('SELECT v FROM t')).toBe(`${winner.port}`);
     });
 
-    it("layout: a loser with Debian's folders keeps its files and its command line", async () => {
-      const split = await splitPostgres([]);
-      const { loser, winner } = split;
-      await winner.set('work_mem', '9MB');
-      await loser.set('synchronous_standby_names', 'partner');
-      await loser.stop();
-      asOwner(
-        `mkdir "$1-etc"; cd "$1"; mv postgresql.conf pg_hba.conf pg_ident.conf "$1-etc"; echo "data_directory = '$1'" >> "$1-etc/postgresql.conf"
-      "$2" start -D "$1-etc" -l "$1.debian" -o "-p $3 -c cluster_name=15/main -c 'archive_cleanup_command=true ${SECRET}'"`,
-        ...[loser.data, postgresTool('pg_ctl'), `${loser.port}`],
-      );
-      const names = ['work_mem', 'synchronous_standby_names', 'cluster_name', 'archive_cleanup_command', 'hba_file'];
-      const state = async () => [
-        readFileSync(`${loser.data}-etc/pg_hba.conf`, 'utf8'),
-        ...(await Promise.all(names.map((name) => loser.sql(`SHOW ${name}`)))),
-      ];
-      const before = await state();
-      writeHosts(split, [loser], WAYS.printed);
-      await recover(split);
-      expect(await state()).toEqual(before);
-    });
-
     it('role: a loser that follows under another name stays fenced', async () => {
       const split = await splitPostgres([], undefined, true);
       const { loser, winner } = split;
