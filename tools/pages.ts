@@ -1,7 +1,6 @@
 /** The generated pages: each function turns the current text of a page into the correct one. */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { type ErrorKind, errorKinds, exitCodes } from '../src/base/core/index.ts';
 import { planReference, planSchema } from '../src/production/plan/index.ts';
 import { watchReference, watchSchema } from '../src/production/watch/index.ts';
 import { EXCUSES } from '../src/services/race-search/index.ts';
@@ -12,47 +11,14 @@ import { benchPage } from './bench-page.ts';
 import { newestRecords } from './bench-record.ts';
 import { drillTableText } from './drills/table/table.ts';
 import { effectWordsFile } from './effect-words.ts';
+import { errorsPage } from './errors-page.ts';
 import { levelTable } from './levels.ts';
 import { builtModules, isPure, layerOf, root } from './modules.ts';
 import { proofTable } from './proofs/record.ts';
 import { protocolCostsPage } from './protocol-costs/page.ts';
 import { raftPaperPage } from './raft-paper.ts';
 import { alertsPage, commandsPage, systemsPage } from './reference-pages.ts';
-
-const exitMeanings: { readonly [name in keyof typeof exitCodes]: string } = {
-  pass: 'pass: all checks passed',
-  violation: 'a violation was found',
-  badInput: 'usage or bad input',
-  unknown: 'unknown: undecided, or nothing was tested',
-  thresholdMissed: 'a threshold was missed',
-  environment: 'an error of the environment, or an operation that was refused or never answered',
-  interrupted:
-    'interrupted (Ctrl-C) before a verdict; the output contains what was decided until then. If a violation was found, the exit code is 1',
-};
-
-function errorsPage(): string {
-  const rows = Object.entries(errorKinds as { [code: string]: ErrorKind }).map(
-    ([code, { summary, advice, exit, definite }]) => `| \`${code}\` | ${summary} | ${advice} | ${exit} | ${definite ? 'yes' : 'no'} |`,
-  );
-  return [
-    '# Errors',
-    '',
-    'Every operating error is a `LightconeError` with one of these codes. On the command line it is one sentence with the code and the',
-    'offending value. *Definite* says whether the operation certainly did not take effect. `npm run docs` generates this page from',
-    '`src/base/core/error-kinds.ts`.',
-    '',
-    '| code | what happened | what to do | exit | definite |',
-    '|---|---|---|---|---|',
-    ...rows,
-    '',
-    '## Exit codes',
-    '',
-    '| exit | meaning |',
-    '|---|---|',
-    ...Object.entries(exitCodes).map(([name, code]) => `| ${code} | ${exitMeanings[name as keyof typeof exitCodes]} |`),
-    '',
-  ].join('\n');
-}
+import { searchLimitTable } from './search-limits.ts';
 
 /** The first sentence of a module's README. */
 function purpose(module: string): string {
@@ -61,13 +27,15 @@ function purpose(module: string): string {
   return /^.*?[.:](?=\s|$)/.exec(paragraph)?.[0]?.replace(/:$/, '.') ?? paragraph;
 }
 
-function moduleTable(): string {
+function moduleList(): string {
   const sources = readSources();
-  const rows = builtModules().map((module) => {
+  const items = builtModules().map((module) => {
     const used = module === 'api' ? ['all that have an entry point'] : [...usedModules(sources, module)].sort();
-    return `| \`${module}\` | ${layerOf(module)} | ${isPure(module) ? 'yes' : ''} | ${purpose(module)} | ${used.join(', ') || 'nothing'} |`;
+    const others = used.filter((name) => !name.startsWith('base/'));
+    const imports = others.length === 0 ? '' : ` Imports ${others.join(', ')}.`;
+    return `* \`${module}\` (${layerOf(module)}${isPure(module) ? ', pure' : ''}): ${purpose(module)}${imports}`;
   });
-  return ['| module | layer | pure | what it is | imports |', '|---|---|---|---|---|', ...rows].join('\n');
+  return items.join('\n');
 }
 
 /** Replaces what stands between `<!-- name -->` and `<!-- /name -->`. */
@@ -99,10 +67,11 @@ export const pages: { readonly [path: string]: (before: string) => string } = {
   'src/verdicts/report/effect-words.ts': effectWordsFile,
   'bench/README.md': () => benchPage(newestRecords()),
   'docs/guides/stores-without-a-leader.md': (before) => between(before, 'levels', levelTable()),
+  'docs/reference/search-time.md': (before) => between(before, 'limits', searchLimitTable()),
   'docs/reference/serial-differences.md': (before) => between(before, 'excuses', excuseTable()),
   'docs/testing/drills.md': (before) => between(before, 'drills', drillTableText()),
   'docs/testing/real-systems.md': (before) => between(before, 'proofs', proofTable()),
-  'docs/reference/modules.md': (before) => between(before, 'modules', moduleTable()),
+  'docs/reference/modules.md': (before) => between(before, 'modules', moduleList()),
 };
 
 /** The pages that take seconds to generate. slow-pages.ci.ts checks them; `npm test` checks the others. */
