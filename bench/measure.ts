@@ -3,6 +3,7 @@
 /** Counts, sizes and shares that do not depend on the machine's speed. A unit of time never belongs here. */
 export const COUNTED_UNITS = [
   ...['bugs', 'events', 'lines', 'links', 'logs', 'members', 'rounds', 'runs', 'snapshots', 'states', 'targets', 'versions'],
+  ...['transactions', 'checkouts'],
   ...['kB', 'MB', 'MiB', 'GB'],
   ...['% of bugs', '% of findings', '% of runs', '% of services'],
 ] as const;

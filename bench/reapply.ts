@@ -18,12 +18,14 @@ const [TRANSACTIONS, CUSTOMERS, PRODUCTS] = [2000, 20_000, 5000];
 interface Shop {
   readonly keys: 'serial' | 'UUID';
   readonly lowersStock: boolean;
+  /** The targets: where something must stay out, about 95 % of the figures that were first measured. */
+  readonly least: { readonly transactions: number; readonly checkouts?: number };
 }
 
 const SHOPS: readonly Shop[] = [
-  { keys: 'serial', lowersStock: true },
-  { keys: 'UUID', lowersStock: true },
-  { keys: 'UUID', lowersStock: false },
+  { keys: 'serial', lowersStock: true, least: { transactions: 840 } },
+  { keys: 'UUID', lowersStock: true, least: { transactions: 1115, checkouts: 34 } },
+  { keys: 'UUID', lowersStock: false, least: { transactions: TRANSACTIONS, checkouts: TRANSACTIONS / 10 } },
 ];
 
 const idSql = ({ keys }: Shop, table: string, number: number | 'g'): string =>
@@ -87,9 +89,22 @@ async function measure(shop: Shop): Promise<readonly Figure[]> {
     const { transactions } = JSON.parse(await recover(stage, 'reapply', 'lightcone-recovery', '--apply', '--json'));
     const checkouts = Number(await winner.sql('SELECT count(*) FROM orders WHERE side = 0'));
     const what = `${shop.keys} keys, ${shop.lowersStock ? 'with' : 'without'} stock`;
+    const barOf = (least?: number) => (least === undefined ? {} : { bar: `>= ${least}` });
     return [
-      { metric: `${what}: put back`, value: transactions.applied, unit: 'transactions', note: `of ${TRANSACTIONS}; one seeded run` },
-      { metric: `${what}: checkouts put back`, value: checkouts, unit: 'checkouts', note: `of ${TRANSACTIONS / 10}` },
+      {
+        metric: `${what}: put back`,
+        value: transactions.applied,
+        unit: 'transactions',
+        ...barOf(shop.least.transactions),
+        note: `of ${TRANSACTIONS}; one seeded run`,
+      },
+      {
+        metric: `${what}: checkouts put back`,
+        value: checkouts,
+        unit: 'checkouts',
+        ...barOf(shop.least.checkouts),
+        note: `of ${TRANSACTIONS / 10}`,
+      },
     ];
   } finally {
     await stage.end();
