@@ -71,26 +71,16 @@ describe.skipIf(redisProgram === null)('doubts of recover on Redis (needs redis-
   it('a missing configuration file, or one that cannot be rewritten, needs --manual-roles', async () => {
     const { stage, loser, winner, own, fork, recover } = await redisPair();
     await fork();
+    const settings = [`port ${loser.port}`, 'bind 127.0.0.1', `dir ${stage.path(loser.name)}`, 'repl-diskless-sync no'];
     const restart = async (...args: string[]) => {
       await loser.kill();
-      await stage.start(loser.name, redisProgram as string, [
-        ...args,
-        '--port',
-        `${loser.port}`,
-        '--bind',
-        '127.0.0.1',
-        '--dir',
-        stage.path(loser.name),
-        '--repl-diskless-sync',
-        'no',
-      ]);
+      await stage.start(loser.name, redisProgram as string, args);
       await stage.until('the loser answers', async () => (await loser.call('PING')) === 'PONG');
     };
-    await restart();
+    await restart(...settings.flatMap((setting) => `--${setting}`.split(' ')));
     expect((await recover('--apply --same-cluster')).err).toMatch(/nothing was changed.*no configuration file.*--manual-roles/);
-    mkdirSync(stage.path('etc'));
-    await restart(stage.write('etc/redis.conf', ''));
-    rmSync(stage.path('etc'), { recursive: true });
+    // A rewrite creates a temporary file with a longer name, which fails here even for root.
+    await restart(stage.write('r'.repeat(255), settings.join('\n')));
     expect((await recover('--apply --same-cluster')).err).toContain('cannot rewrite its configuration file');
     expect(await own.set('unfenced', 1)).toBe('OK');
     const result = await recover('--apply --same-cluster --manual-roles');
@@ -127,7 +117,9 @@ describe.skipIf(redisProgram === null)('doubts of recover on Redis (needs redis-
     const file = (await loser.info()).config_file as string;
     const before = readFileSync(file, 'utf8');
     expect(unwrapped(await recover(''))).toContain(`${file}; its passwords will stay there`);
-    expect(unwrapped(await recover('--apply --manual-roles'))).toMatch(/If the command line of any server.*Recovered/);
+    expect(unwrapped(await recover('--apply --manual-roles'))).toMatch(
+      /Recovered.*Warning: before .* with its current masteruser and masterauth/,
+    );
     expect(readFileSync(file, 'utf8')).toBe(before);
   });
 

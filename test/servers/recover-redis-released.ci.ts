@@ -2,7 +2,7 @@
  * Recoveries of Redis that earlier releases wrote. Each test puts live servers into the recorded state, and
  * replaces the recorded ports, ids and positions with theirs. The saved files keep their bytes, so that their checksums hold.
  */
-import { appendFileSync, cpSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
+import { appendFileSync, cpSync, mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { runInProcess } from '../../src/cli/testing.ts';
@@ -12,16 +12,9 @@ import { RedisServer, redisProgram } from '../../tools/drills/table/redis-server
 import { stageOfTest } from '../support/split-postgres.ts';
 import { clientOf, nodeOf, redisPair } from '../support/split-redis.ts';
 
-async function interruptedPair() {
-  const pair = await redisPair();
-  const { loser, winner, folder, own, other } = pair;
-  await pair.fork();
-  await Promise.all([own.set('lost', 1), other.set('kept', 1)]);
-  await loser.call(`CONFIG SET min-replicas-to-write ${FENCE_REPLICAS}`);
+/** Returns the journal with the ports, ids and positions of the live servers, and the recorded address of the loser. */
+async function adoptJournal(journal: string, loser: RedisServer, winner: RedisServer) {
   const [ofLoser, ofWinner] = [await loser.info(), await winner.info()];
-  cpSync(new URL('../released/recovery-1/redis-after-save', import.meta.url), folder, { recursive: true });
-  const path = join(folder, 'journal.jsonl');
-  const journal = readFileSync(path, 'utf8');
   const [first, second] = JSON.parse(journal.split('\n')[0] as string).plan.sides;
   const fork = first.forks[second.node];
   const live = new Map([
@@ -34,11 +27,20 @@ async function interruptedPair() {
     [String(second.position), ofWinner.master_repl_offset],
     [String(fork.position), Number(ofWinner.second_repl_offset) - 1],
   ] as [string, unknown][]);
-  writeFileSync(
-    path,
-    journal.replace(/(?<=[:+"])\w+(?=[,}"/ ])/g, (word) => String(live.get(word) ?? word)),
-  );
-  renameSync(join(folder, `saved/${first.node.replace(':', '+')}`), join(folder, `saved/127.0.0.1+${loser.port}`));
+  return { text: journal.replace(/(?<=[:+"])\w+(?=[,}"/ ])/g, (word) => String(live.get(word) ?? word)), recordedLoser: first.node };
+}
+
+async function interruptedPair() {
+  const pair = await redisPair();
+  const { loser, winner, folder, own, other } = pair;
+  await pair.fork();
+  await Promise.all([own.set('lost', 1), other.set('kept', 1)]);
+  await loser.call(`CONFIG SET min-replicas-to-write ${FENCE_REPLICAS}`);
+  cpSync(new URL('../released/recovery-1/redis-after-save', import.meta.url), folder, { recursive: true });
+  const path = join(folder, 'journal.jsonl');
+  const { text, recordedLoser } = await adoptJournal(readFileSync(path, 'utf8'), loser, winner);
+  writeFileSync(path, text);
+  renameSync(join(folder, `saved/${recordedLoser.replace(':', '+')}`), join(folder, `saved/127.0.0.1+${loser.port}`));
   return { ...pair, journal: path, copies: () => savedRecoveryIn(folder).journal.copies.map(({ copy }) => copy.path) };
 }
 
@@ -104,5 +106,25 @@ describe.skipIf(redisProgram === null)('a Redis recovery of release 034662f3 (ne
       notPutBack: { transactions: { conflict: 2, 'shared-number': 1 } },
     });
     expect(await clientOf(stage, winner).mget(keys)).toEqual(['kept', 'hello', '41', 'bob', null]);
+  });
+});
+
+describe.skipIf(redisProgram === null)('a Redis recovery of release 46d25837 (needs redis-server)', { timeout: 120_000 }, () => {
+  it('resumes without a rewrite if its files are in doubt by the current rule, and prints the edits', async () => {
+    const { stage, loser, winner, folder, own, other, fork, recover } = await redisPair(`include ${stageOfTest().write('more.conf', '')}`);
+    await fork();
+    await Promise.all([own.set('lost', 1), other.set('kept', 1)]);
+    const finished = readFileSync(new URL('../released/recovery-4/redis/journal.jsonl', import.meta.url), 'utf8');
+    const [firstStep = ''] = /^.*?"type":"done".*?\n/s.exec(finished) ?? [];
+    mkdirSync(folder, { recursive: true });
+    writeFileSync(join(folder, 'journal.jsonl'), (await adoptJournal(firstStep, loser, winner)).text);
+    const { code, out, err } = await recover('--apply');
+    expect(code, out + err).toBe(0);
+    expect(out).toContain('Resuming the recovery');
+    for (const server of [loser, winner]) {
+      expect(out).toContain(`Warning: before ${nodeOf(server)} restarts`);
+      expect(readFileSync(stage.path(`${server.name}.conf`), 'utf8')).not.toContain('CONFIG REWRITE');
+    }
+    expect(await own.mget('lost', 'kept')).toEqual([null, '1']);
   });
 });

@@ -2,10 +2,15 @@
 import { execSync } from 'node:child_process';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
-import { runInProcess } from '../../src/cli/testing.ts';
+import { run } from '../../src/cli/shell/main.ts';
+import { recordingIo, runInProcess } from '../../src/cli/testing.ts';
+import { FENCE_REPLICAS } from '../../src/production/watch/index.ts';
 import { type RedisServer, redisProgram, SENTINEL_PASSWORD } from '../../tools/drills/table/redis-servers.ts';
+import type { Stage } from '../../tools/drills/table/stage.ts';
 import { stageOfTest } from '../support/split-postgres.ts';
 import { nodeOf, redisPair } from '../support/split-redis.ts';
+
+const DEFAULT_USER = 'user default on nopass ~* &* +@all';
 
 const pathOf = async (server: RedisServer) => (await server.info()).config_file as string;
 const readFiles = (...servers: RedisServer[]) => Promise.all(servers.map(async (server) => readFileSync(await pathOf(server), 'utf8')));
@@ -15,36 +20,104 @@ async function restart(...servers: RedisServer[]) {
   for (const server of servers) await server.start();
 }
 
+const hostsWith = (stage: Stage, server: RedisServer, replace: string[]) =>
+  stage.write('hosts.json', JSON.stringify({ recover: 1, hosts: { [nodeOf(server)]: { replace } } }));
+
+/** Follows the warnings at the end of the output: it removes `replicaof` from each file, and adds the quoted lines. */
+function makePrintedEdits(out: string) {
+  const warnings = out
+    .replace(/\s+/g, ' ')
+    .matchAll(/Warning: before \S+ restarts, remove every replicaof and slaveof from (\S+),(.*?)(?=Warning|The verified copy)/g);
+  for (const [, path = '', rest = ''] of warnings) {
+    const added = [...rest.matchAll(/`(.*?)`/g)].map(([, line]) => line);
+    writeFileSync(path, [readFileSync(path, 'utf8').replace(/^replicaof .*/m, ''), ...added].join('\n'));
+  }
+}
+
 describe.skipIf(redisProgram === null)('restarts after a recovery of Redis (needs redis-server)', { timeout: 120_000 }, () => {
-  // Without its process title, a server looks like one on another machine.
-  it.each([
-    ['user default on nopass ~* &* +@all', 'set-proc-title yes', 'includes other files'],
-    ['user shop on >secret ~* +@all', 'set-proc-title no', 'may declare the user shop a second time'],
-  ])('with an included `%s` and %s, no file is rewritten, and the printed edits store the roles', async (user, title, reason) => {
-    const { loser, winner, fork, recover } = await redisPair(title, `include ${stageOfTest().write('users.conf', user)}`);
+  it('with an included file, no file is rewritten, and the printed edits store the roles', async () => {
+    const { loser, winner, fork, recover } = await redisPair(`include ${stageOfTest().write('users.conf', DEFAULT_USER)}`);
     await fork();
     const before = await readFiles(loser, winner);
-    expect((await recover('--apply')).err).toMatch(new RegExp(`nothing was changed.*${reason}.*--manual-roles`));
+    expect((await recover('--apply')).err).toMatch(/nothing was changed.*includes other files.*--manual-roles/);
     const { code, out, err } = await recover('--apply --manual-roles');
     expect(code, out + err).toBe(0);
     expect(await readFiles(loser, winner)).toEqual(before);
     expect(out).toMatch(new RegExp(`before ${nodeOf(winner)} restarts.*LOSE ITS DATA`));
-    const [steps = '', result] = out.split('What to do next');
-    expect(result).toContain(`Warning: before ${nodeOf(winner)} restarts`);
-    for (const [, path = '', added = ''] of steps.matchAll(/remove every replicaof and slaveof from (\S+),(?:.*add `(.*)`)?/g))
-      writeFileSync(path, `${readFileSync(path, 'utf8').replace(/^replicaof .*/m, '')}\n${added}`);
+    makePrintedEdits(out);
     await restart(winner, loser);
     expect([(await winner.info()).role, (await loser.info()).master_port]).toEqual(['master', `${winner.port}`]);
   });
 
-  it('a winner whose command line has --replicaof is an obstacle', async () => {
+  // Since Redis 7.2, no command tells this user from the built-in user, and a rewritten file would keep the server from starting.
+  it.each(['yes', 'no'])('with --user default on its command line and set-proc-title %s, a loser keeps its file', async (title) => {
+    const { loser, winner, fork, recover } = await redisPair(`set-proc-title ${title}`);
+    await fork();
+    await loser.kill();
+    await loser.start(...`--${DEFAULT_USER}`.split(' '));
+    const before = await readFiles(loser, winner);
+    expect((await recover('--apply --same-cluster')).err).toMatch(/nothing was changed.*its command line may have options.*--manual-roles/);
+    expect(await readFiles(loser, winner)).toEqual(before);
+  });
+
+  it.each([
+    ['only on its command line', '', 'seems to have --replicaof on its command line'],
+    ['in its file and on its command line', '$&', 'its command line may have options'],
+    ['on its command line, and a rewritten file', '# Generated by CONFIG REWRITE', 'its command line may have options'],
+  ])('a winner with replicaof %s is an obstacle, because a restart would leave two replicas', async (_where, line, reason) => {
     const { loser, winner, fork, recover } = await redisPair();
-    writeFileSync(await pathOf(winner), String(await readFiles(winner)).replace(/^replicaof .*/m, ''));
+    writeFileSync(await pathOf(winner), String(await readFiles(winner)).replace(/^replicaof .*/m, line));
     await winner.kill();
-    await winner.spawn('--replicaof', '127.0.0.1', `${loser.port}`);
+    await winner.start('--replicaof', '127.0.0.1', `${loser.port}`);
     await winner.isLinked();
     await fork();
-    expect((await recover('--apply')).err).toMatch(/nothing was changed.*--replicaof on its command line/);
+    const before = await readFiles(loser, winner);
+    expect((await recover('--apply')).err).toMatch(new RegExp(`nothing was changed.*role of ${nodeOf(winner)}.*${reason}`));
+    expect(await readFiles(loser, winner)).toEqual(before);
+  });
+
+  it('a server that is not known to be on this machine is an obstacle', async () => {
+    // The address 127.0.0.2 belongs to no interface.
+    const { stage, loser, winner, fork } = await redisPair('bind 127.0.0.1 127.0.0.2');
+    await fork();
+    const addresses = `redis://127.0.0.2:${loser.port} redis://${nodeOf(winner)}`;
+    const { err } = await runInProcess(`recover ${addresses} --apply --keep ${nodeOf(winner)} --folder ${stage.path('recovery')}`);
+    expect(err).toMatch(/nothing was changed.*can be read only on its own Linux machine.*--manual-roles/);
+  });
+
+  it('a role that is lost from a file during the recovery is stored again at the end', async () => {
+    const { stage, loser, winner, fork, recover } = await redisPair();
+    await fork();
+    const [original = ''] = await readFiles(winner);
+    expect((await recover(`--apply --hosts ${hostsWith(stage, loser, ['false'])}`)).err).toContain('the command `replace`');
+    writeFileSync(await pathOf(winner), original);
+    const { code, out, err } = await recover('--apply');
+    expect(code, out + err).toBe(0);
+    expect(out).not.toContain('Warning');
+    await restart(winner, loser);
+    expect([(await winner.info()).role, (await loser.info()).master_port]).toEqual(['master', `${winner.port}`]);
+  });
+
+  it('a recovery that is resumed with --manual-roles says how to remove the fence that it has stored', async () => {
+    const { stage, loser, winner, fork, recover } = await redisPair('min-replicas-max-lag 7');
+    await fork();
+    // The first attempt stops after it has stored the new role together with the fence.
+    await winner.call('CONFIG SET repl-diskless-sync yes');
+    await winner.call('CONFIG SET repl-diskless-sync-delay 3600');
+    const io = recordingIo();
+    const options = ['--apply', '--keep', nodeOf(winner), '--folder', stage.path('lightcone-recovery')];
+    const interrupted = run(['recover', `redis://${nodeOf(loser)}`, `redis://${nodeOf(winner)}`, ...options], io);
+    await stage.until('the file has the fence', async () => String(await readFiles(loser)).includes(`to-write ${FENCE_REPLICAS}`));
+    io.interrupt();
+    expect(await interrupted, io.errText()).toBe(130);
+    await winner.call('CONFIG SET repl-diskless-sync-delay 0');
+    const { code, out, err } = await recover('--apply --manual-roles');
+    expect(code, out + err).toBe(0);
+    makePrintedEdits(out);
+    await restart(loser);
+    await loser.call('REPLICAOF NO ONE');
+    expect(await loser.call('SET after-a-later-failover 1')).toBe('OK');
+    expect(await loser.call('CONFIG GET min-replicas-max-lag')).toEqual(['min-replicas-max-lag', '7']);
   });
 
   it('a configuration file that two servers share is an obstacle', async () => {

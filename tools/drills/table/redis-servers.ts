@@ -68,8 +68,8 @@ export class RedisServer {
   }
 
   /** `spawn` alone does not wait for an answer. */
-  async start(): Promise<this> {
-    await this.spawn();
+  async start(...flags: readonly string[]): Promise<this> {
+    await this.spawn(...flags);
     await this.#stage.until(`${this.name} answers`, async () => (await this.call('PING')) === 'PONG');
     return this;
   }

@@ -121,7 +121,7 @@ class RedisCluster implements RecoverableCluster {
       prepareStep(resyncs, winner, sentinels),
       ...(sentinels === null ? [] : [sentinels.switchStep(winner)]),
       ...resyncs.flatMap((resync) => [resyncStep(resync), compareStep(resync), reopenStep(resync)]),
-      settleStep(winner, followers, this.#roles),
+      settleStep(winner, followers, losing, this.#roles),
       ...(sentinels === null ? [] : [sentinels.resumeStep(winner)]),
     ];
   }

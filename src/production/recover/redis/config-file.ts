@@ -1,30 +1,54 @@
 /**
- * Decides whether CONFIG REWRITE is needed, and whether it is safe. It copies every user and module into the main file (config.c), and
- * a server refuses to start if an included file or its command line declares one of them again. No command shows where they were
- * declared. So each must be built in, or be seen in the main file, which can be read only for a server on this machine.
+ * Decides whether CONFIG REWRITE can store a role. A server starts from its main file, its included files and its command line, in which
+ * the last `replicaof` counts (config.c). A rewrite changes only the main file, and copies every user and module into it. A server refuses
+ * to start if another source declares one of them again (acl.c). No command shows where a setting came from. So a file is trusted and
+ * rewritten only if it is seen to be the server's only source, which is possible for a process on this machine.
  */
-import { hash } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { networkInterfaces } from 'node:os';
+import { basename } from 'node:path';
+import { attempt } from '../../../base/node/attempt.ts';
 import { redisFields } from '../../../clusters/adapters/index.ts';
 import { missingRights } from './rights.ts';
 import { type Fields, listOf, type Server } from './server.ts';
 
-/** Returns null unless the server's process runs on this machine, and its file is readable. */
-function readLocalFile({ address: { host } }: Server, info: Fields): string | null {
-  const addresses = Object.values(networkInterfaces()).flatMap((entries = []) => entries.map(({ address }) => address));
-  if (host !== 'localhost' && !addresses.includes(host)) return null;
-  try {
-    const title = readFileSync(`/proc/${info.process_id}/cmdline`, 'utf8');
-    return title.includes(`:${info.tcp_port}`) ? readFileSync(info.config_file ?? '', 'utf8') : null;
-  } catch {
-    return null;
-  }
+/** The position of `arg_start` among the fields after the program's name in /proc/PID/stat. `arg_end` follows it (proc(5)). */
+const ARG_START = 45;
+
+/** The text of the file if the server has no other source of settings, or else why it may have another. */
+type Configuration = { readonly text: string } | { readonly doubt: string };
+
+interface LocalProcess {
+  readonly file: string;
+  /** The arguments, or the title with which the server has overwritten them. */
+  readonly words: readonly string[];
+  /** The length of the original arguments, each with its final NUL. */
+  readonly argumentBytes: number;
 }
 
-/** The first argument of each directive whose name matches the pattern. */
-const findDirectives = (file: string | null, pattern: string): readonly string[] =>
-  [...(file ?? '').matchAll(new RegExp(`^\\s*(?:${pattern})\\s+["']?([^\\s"']+)`, 'gim'))].map(([, value = '']) => value);
+function readLocalProcess({ address: { host } }: Server, { process_id, config_file }: Fields): LocalProcess | undefined {
+  const addresses = Object.values(networkInterfaces()).flatMap((entries = []) => entries.map(({ address }) => address));
+  if (host !== 'localhost' && !addresses.includes(host)) return undefined;
+  const read = (name: string): string => readFileSync(`/proc/${process_id}/${name}`, 'utf8');
+  return attempt(() => {
+    const [start, end] = read('stat')
+      .replace(/^.*\) /s, '')
+      .split(' ')
+      .slice(ARG_START);
+    return {
+      // The process may have other mounts than this process.
+      file: read(`root${config_file}`),
+      words: read('cmdline').replace(/\0+$/, '').split('\0'),
+      argumentBytes: Number(end) - Number(start),
+    };
+  });
+}
+
+/** The arguments of each directive whose name matches the pattern, without their quotes. */
+const findDirectives = (file: string, pattern: string): readonly string[] =>
+  [...file.matchAll(new RegExp(`^\\s*["']?(?:${pattern})["']?[ \\t]+(.*)`, 'gim'))].map(([, values = '']) =>
+    values.replace(/["']/g, '').trim().split(/\s+/).join(' '),
+  );
 
 /** Whether a primary was started as a replica by something other than its file: its only change of role was a promotion. */
 async function hasReplicaOption(server: Server, { role, second_repl_offset }: Fields, file: string): Promise<boolean> {
@@ -33,48 +57,51 @@ async function hasReplicaOption(server: Server, { role, second_repl_offset }: Fi
   return !isExplained && role === 'master' && Number(second_repl_offset) >= 0 && calls?.join() === '1';
 }
 
-/** Whether a restart may give the server another role than it has now. */
-export async function mayHaveUnstoredRole(server: Server): Promise<boolean> {
-  const info = await server.info();
-  const file = readLocalFile(server, info);
-  if (file !== null && info.role === 'master' && findDirectives(file, 'include').length === 0)
-    return findDirectives(file, 'replicaof|slaveof').length > 0 || (await hasReplicaOption(server, info, file));
-  const statistics = String(await server.call('INFO', 'commandstats'));
-  // Before Redis 7, a reset of the statistics is counted as CONFIG.
-  const mayBeReset = /^cmdstat_config(\|resetstat)?:/m.test(statistics) && Number(info.second_repl_offset) >= 0;
-  return mayBeReset || /^cmdstat_(replicaof|slaveof|failover):calls=[1-9]/m.test(statistics);
+/** Whether the command line was only the program and its file. The title erases the arguments, but the kernel keeps their length. */
+function hasPlainCommandLine({ words, argumentBytes }: LocalProcess, { config_file: path = '', tcp_port }: Fields): boolean {
+  const [title = '', ...rest] = words;
+  if (rest.length > 0) return rest.length === 1 && basename(rest[0] ?? '') === basename(path);
+  const [, program] = new RegExp(`^(.+) \\S+:${tcp_port} *$`).exec(title) ?? [];
+  return program !== undefined && [path, basename(path)].some((file) => Buffer.byteLength(`${program}\0${file}\0`) === argumentBytes);
 }
 
-/** Whether a line of ACL LIST is what `requirepass` alone gives. Before Redis 7.2, only a declared user has `sanitize-payload`. */
-function isBuiltInUser(line: string, password: string, { redis_version = '' }: Fields): boolean {
-  const rules = /^(6|7\.0)\./.test(redis_version) ? line : line.replace(/ (sanitize-payload|alldbs)/g, '');
-  return rules === `user default on ${password === '' ? 'nopass' : `#${hash('sha256', password)}`} ~* &* +@all`;
+async function readConfiguration(server: Server, info: Fields): Promise<Configuration> {
+  if (info.config_file === '') return { doubt: 'it has no configuration file' };
+  const local = readLocalProcess(server, info);
+  if (local === undefined) return { doubt: 'its file and command line can be read only on its own Linux machine, as its user or root' };
+  const text = local.file;
+  if (findDirectives(text, 'include').length > 0) return { doubt: 'its configuration file includes other files' };
+  // These two checks need no command line. A relative path with options can be exactly as long as the absolute path.
+  if (!['6379', ...findDirectives(text, '(?:tls-)?port')].includes(info.tcp_port ?? ''))
+    return { doubt: 'its port is not in its configuration file, which other servers may share' };
+  if (await hasReplicaOption(server, info, text)) return { doubt: 'it seems to have --replicaof on its command line' };
+  return hasPlainCommandLine(local, info) ? { text } : { doubt: 'its command line may have options, such as --replicaof or --user' };
+}
+
+/** `HOST PORT` of the server's primary, or null if the server is a primary. */
+export const primaryIn = ({ role, master_host, master_port }: Fields): string | null =>
+  role === 'master' ? null : `${master_host} ${master_port}`;
+
+/** Whether a restart is known to give the server the role that it has now. */
+export async function hasStoredRole(server: Server): Promise<boolean> {
+  const info = await server.info();
+  const configuration = await readConfiguration(server, info);
+  if ('doubt' in configuration) return false;
+  const stored = findDirectives(configuration.text, 'replicaof|slaveof').at(-1) ?? 'no one';
+  return stored.toLowerCase() === (primaryIn(info) ?? 'no one').toLowerCase();
 }
 
 /** Returns why the server's file must not be rewritten, or null. */
 export async function findRewriteRisk(server: Server): Promise<string | null> {
   const info = await server.info();
-  if (info.config_file === '') return 'it has no configuration file';
-  if (info.redis_version === '7.0.0') return 'CONFIG REWRITE of Redis 7.0.0 drops include and rename-command';
-  const file = readLocalFile(server, info);
-  if (findDirectives(file, 'include').length > 0) return 'its configuration file includes other files';
-  if (file !== null && !['6379', ...findDirectives(file, '(?:tls-)?port')].includes(info.tcp_port ?? ''))
-    return 'its port is not in its configuration file, which other servers may share';
-  if (file !== null && (await hasReplicaOption(server, info, file))) return 'it seems to have --replicaof on its command line';
-  const users = (await server.setting('aclfile')) ? [] : await server.tryCall('ACL', 'LIST');
+  const configuration = await readConfiguration(server, info);
+  if ('doubt' in configuration) return configuration.doubt;
+  if (info.redis_version === '7.0.0') return 'CONFIG REWRITE of Redis 7.0.0 drops rename-command';
   const modules = await server.tryCall('MODULE', 'LIST');
-  if (users === undefined || modules === undefined || (await missingRights(server, ['CONFIG REWRITE']))?.length === 1)
-    return 'this user may not run all of ACL LIST, MODULE LIST and CONFIG REWRITE';
-  const password = (await server.setting('requirepass')) ?? '';
-  const twice = 'a second time, which would keep the server from starting';
-  for (const line of listOf(users).map(String)) {
-    const [, name = ''] = line.split(' ');
-    if (!isBuiltInUser(line, password, info) && !findDirectives(file, 'user').includes(name))
-      return `CONFIG REWRITE may declare the user ${name} ${twice}`;
-  }
-  // A rewrite also drops the quotes of a module's arguments, so a module in the main file is no safer.
+  if (modules === undefined || (await missingRights(server, ['CONFIG REWRITE']))?.length === 1)
+    return 'this user may not run both MODULE LIST and CONFIG REWRITE';
   const loaded = listOf(modules)
     .map(redisFields)
     .find(({ path }) => path !== '' && path !== 'lua');
-  return loaded === undefined ? null : `CONFIG REWRITE may load the module ${loaded.name} ${twice}`;
+  return loaded === undefined ? null : `CONFIG REWRITE may damage the arguments of the module ${loaded.name}, whose quotes it drops`;
 }

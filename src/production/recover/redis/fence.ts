@@ -10,6 +10,11 @@ const DEFAULTS = { [REPLICAS]: '0', [LAG]: '10' };
 
 const keyOf = ({ node }: Server): string => `settings of ${node}`;
 
+export const isFenced = async (server: Server): Promise<boolean> => (await server.setting(REPLICAS)) === String(FENCE_REPLICAS);
+
+/** Undefined: this recovery has not fenced the server. */
+export const settingsBeforeFence = (context: StepContext, server: Server): typeof DEFAULTS | undefined => context.recall(keyOf(server));
+
 /** The write deletes a key that nobody has, so it does no harm if it is accepted. */
 export async function refusesWrites(server: Server): Promise<true | string> {
   try {
@@ -18,22 +23,22 @@ export async function refusesWrites(server: Server): Promise<true | string> {
   } catch (error) {
     if (!(error instanceof ServerError)) throw error;
     // A failed save is reported before the missing replicas.
-    const isHidden = error.reason === 'MISCONF' && (await server.setting(REPLICAS)) === String(FENCE_REPLICAS);
+    const isHidden = error.reason === 'MISCONF' && (await isFenced(server));
     return error.reason === 'NOREPLICAS' || isHidden || `a write fails with ${error.reason}, and not by the fence`;
   }
 }
 
 /** INFO has this field only while writes need replicas. Without it, the defaults have the same effect as the real settings. */
-export const hasUnreadableMinimum = async (server: Server): Promise<boolean> =>
+export const cannotReadMinReplicas = async (server: Server): Promise<boolean> =>
   (await server.setting(REPLICAS)) === undefined && (await server.info()).min_slaves_good_slaves !== undefined;
 
 export async function unfence(server: Server, context: StepContext): Promise<void> {
-  const earlier = context.recall<typeof DEFAULTS>(keyOf(server));
+  const earlier = settingsBeforeFence(context, server);
   if (earlier === undefined) return;
   const commands = Object.entries(earlier).map(([name, value]) => ['CONFIG', 'SET', name, value]);
   await server.asAdministrator(context, commands, async () => {
-    const isFenced = (await server.setting(REPLICAS)) === String(FENCE_REPLICAS) || (await hasUnreadableMinimum(server));
-    return !isFenced || 'it is still fenced';
+    const mayBeFenced = (await isFenced(server)) || (await cannotReadMinReplicas(server));
+    return !mayBeFenced || 'it is still fenced';
   });
 }
 
@@ -44,7 +49,7 @@ export const fenceStep = (server: Server): Step => ({
   async run(context) {
     if (context.recall(keyOf(server)) === undefined) {
       const [replicas = DEFAULTS[REPLICAS], lag = DEFAULTS[LAG]] = [await server.setting(REPLICAS), await server.setting(LAG)];
-      if (await hasUnreadableMinimum(server))
+      if (await cannotReadMinReplicas(server))
         throw refusal(`this user cannot read min-replicas-to-write of ${server.node}, to restore it later: allow it CONFIG GET`);
       context.remember(keyOf(server), { [REPLICAS]: replicas === String(FENCE_REPLICAS) ? '0' : replicas, [LAG]: lag });
     }

@@ -3,12 +3,12 @@ import { listed } from '../../watch/index.ts';
 import { movedBy, type Side } from '../situation.ts';
 import type { Assessment } from '../step.ts';
 import { findIncompatibilities, findReplicationPort } from './compatibility.ts';
-import { findRewriteRisk, mayHaveUnstoredRole } from './config-file.ts';
-import { hasUnreadableMinimum } from './fence.ts';
+import { findRewriteRisk, hasStoredRole } from './config-file.ts';
+import { cannotReadMinReplicas } from './fence.ts';
 import { isInBacklog } from './replication-link.ts';
 import { lacksPasswordFor } from './resync.ts';
 import { grantFor, missingRights, TO_COMPARE, TO_LOCK, TO_READ_STREAM } from './rights.ts';
-import { describeEdit, type RoleSource, STORE_ROLES_YOURSELF } from './roles.ts';
+import { describeEdit, MANUAL_ROLES_GIVEN, type RoleSource, STORE_ROLES_YOURSELF } from './roles.ts';
 import { offsetOf, surplusOf } from './saved-point.ts';
 import type { Sentinels } from './sentinels.ts';
 import { type Fields, listOf, type Server } from './server.ts';
@@ -92,10 +92,10 @@ class Findings {
       this.notes.add(`some commands at ${node} will be left to an administrator, unless you ${grantFor(server, byHand)}`);
   }
 
-  /** For a server whose stored role must change. */
+  /** For a server whose role changes, or is not known to be stored. */
   async #roleObstacles(server: Server, winner: Server): Promise<readonly string[]> {
     const { roles, sentinels } = this.#survey;
-    const risk = roles === 'operator' ? 'you gave --manual-roles' : await findRewriteRisk(server);
+    const risk = roles === 'operator' ? MANUAL_ROLES_GIVEN : await findRewriteRisk(server);
     if (risk === null) {
       const file = `${server.address.host} ${(await server.info()).config_file}`;
       if (this.#files.filter((other) => other === file).length > 1)
@@ -103,9 +103,6 @@ class Findings {
       const hasPassword = (await server.setting('requirepass')) || (await server.setting('masterauth'));
       const passwords = hasPassword ? '; its passwords will stay there in plain text, and the file may become readable by all' : '';
       this.notes.add(`if ${winner.node} is kept, ${server.node} rewrites ${(await server.info()).config_file}${passwords}`);
-      this.notes.add(
-        `if a command line or an included file has \`user default\` or replicaof, which no command shows, ${STORE_ROLES_YOURSELF}`,
-      );
       return [];
     }
     const primary = server === winner ? null : `${winner.address.host} ${await findReplicationPort(server, winner)}`;
@@ -165,7 +162,7 @@ class Findings {
   async #fenceObstacles(loser: Server): Promise<readonly string[]> {
     const unreadable = `this user cannot read min-replicas-to-write of ${loser.node}, to restore it after the fence: ${grantFor(loser, [READ_SETTINGS])}`;
     const denied = await this.#require(loser, 'prove the fence by a refused write', ['DEL k']);
-    return (await hasUnreadableMinimum(loser)) ? [...denied, unreadable] : denied;
+    return (await cannotReadMinReplicas(loser)) ? [...denied, unreadable] : denied;
   }
 
   async obstaclesIfKept(kept: Side): Promise<readonly string[]> {
@@ -188,7 +185,7 @@ class Findings {
     }
     for (const side of sides)
       for (const server of [side.node, ...side.followers].map(serverOf))
-        if (side !== kept || (await mayHaveUnstoredRole(server))) found.push(...(await this.#roleObstacles(server, winner)));
+        if (side !== kept || !(await hasStoredRole(server))) found.push(...(await this.#roleObstacles(server, winner)));
     return [...new Set(found)].filter((obstacle) => !this.obstacles.has(obstacle));
   }
 }

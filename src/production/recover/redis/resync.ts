@@ -5,9 +5,9 @@ import { refusal } from '../situation.ts';
 import { type Pending, Redo, ServerError, type Step, type StepContext } from '../step.ts';
 import { commandText } from '../step-context.ts';
 import { findReplicationPort } from './compatibility.ts';
-import { mayHaveUnstoredRole } from './config-file.ts';
+import { hasStoredRole } from './config-file.ts';
 import { unfence } from './fence.ts';
-import { persistRole, type RoleSource, rewriteIfSafe } from './roles.ts';
+import { isRewriteSafe, persistRole, type RoleSource, rewriteFile } from './roles.ts';
 import { checkFollowers, checkSaved, type Point, pointOf } from './saved-point.ts';
 import { restorePriority, type Sentinels } from './sentinels.ts';
 import { type Fields, Server } from './server.ts';
@@ -140,6 +140,7 @@ async function resynchronise(context: StepContext, resync: Resync): Promise<void
     });
   }
   context.remember(`resync of ${server.node}`, true);
+  const mayRewrite = resync.roles !== 'operator' && (await isRewriteSafe(server));
   const before = await winner.info();
   if (context.hasHostCommand(server.node, 'replace') && info.master_port !== NO_PORT) await context.runHostCommand(server.node, 'replace');
   else {
@@ -150,7 +151,7 @@ async function resynchronise(context: StepContext, resync: Resync): Promise<void
     await server.asAdministrator(context, [['REPLICAOF', ip, port]], isReplica);
   }
   // A restart during the sync must not bring back an open primary. The file is rewritten again without the fence.
-  if (resync.roles !== 'operator') await rewriteIfSafe(context, server);
+  if (mayRewrite) await rewriteFile(context, server);
   await awaitFullSync(context, resync, before);
 }
 
@@ -236,19 +237,15 @@ export const reopenStep = ({ server, winner, isHead, roles }: Resync): Step => (
   },
 });
 
-/** A winner that was promoted by hand still has `replicaof` in its file. */
-export const settleStep = (winner: Server, followers: readonly Server[], roles: RoleSource): Step => ({
+/** Checks the role that each server has, and the role that a restart would give it. A winner that was promoted by hand has `replicaof`. */
+export const settleStep = (winner: Server, followers: readonly Server[], losing: readonly Server[], roles: RoleSource): Step => ({
   id: `store role ${winner.node}`,
-  title: `${roles === 'operator' ? 'Print how to store' : 'Store'} that ${winner.node} is the primary, if its configuration may say otherwise`,
+  title: `Check that ${winner.node} stays the only primary after a restart, and ${roles === 'operator' ? 'print how to store' : 'store'} each role that may be lost`,
   undo: 'unneeded',
   async run(context) {
-    for (const server of [...followers, winner]) {
-      await restorePriority(context, server);
-      if (await mayHaveUnstoredRole(server)) await persistRole(context, server, roles);
-    }
-    context.say(
-      `If the command line of any server, or an included file, has replicaof, that overrides the stored role: it must name ${winner.node}, which must have none.`,
-    );
+    for (const server of losing) await checkFollows(server, winner);
+    for (const server of [...followers, winner]) await restorePriority(context, server);
+    for (const server of [winner, ...followers, ...losing]) if (!(await hasStoredRole(server))) await persistRole(context, server, roles);
     context.remember(KEPT_HISTORY, pointOf(await winner.info()));
   },
 });

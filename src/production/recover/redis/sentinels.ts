@@ -183,8 +183,11 @@ export class Sentinels {
   }
 }
 
+/** Undefined: no switch has changed the server's priority. */
+export const priorityBeforeSwitch = (context: StepContext, { node }: Server): string | undefined => context.recall(`priority of ${node}`);
+
 /** Gives a server back the priority that a switch has taken. */
 export async function restorePriority(context: StepContext, server: Server): Promise<void> {
-  const priority = context.recall<string>(`priority of ${server.node}`);
+  const priority = priorityBeforeSwitch(context, server);
   if (priority !== undefined) await server.call('CONFIG', 'SET', PRIORITY, priority);
 }
