@@ -19,6 +19,11 @@ const [FORKS, SEEDS_OF_A_FORK] = [32, 10];
 const BEFORE_SAVE: Freedom = { reusesKeys: true, truncates: true };
 const AFTER_SAVE: Freedom = { reusesKeys: false, truncates: false, isWinner: true };
 const FIRST_XID = 5 * 2 ** 20;
+/**
+ * Of the lost transactions of all forks. Both sides work on the same few entities, so most must stay out. The first five forks put back
+ * 133 of 1,129 (11.8 %; each 9.7 to 15.2 %), and the lone inserts are 3 %. Timing moves a single fork's share, so only the sum has a floor.
+ */
+const LEAST_SHARE = 0.08;
 
 /** Freezes everything, and moves the counter of transaction ids. */
 async function jump(server: PostgresServer, epoch: number, xid: number) {
@@ -147,6 +152,8 @@ async function runFork(fork: number) {
 }
 
 describe.skipIf(missingFor('postgres').length > 0)('generated forks (needs PostgreSQL)', { timeout: 300_000 }, () => {
+  const total = { forks: 0, lost: 0, back: 0 };
+
   it.for(Array.from({ length: FORKS }, (_, fork) => [1 + fork * SEEDS_OF_A_FORK, (fork + 1) * SEEDS_OF_A_FORK, fork] as const))(
     'seeds %i to %i: each transaction is put back whole or reported, and all constraints hold',
     async ([, , fork]) => {
@@ -172,10 +179,17 @@ describe.skipIf(missingFor('postgres').length > 0)('generated forks (needs Postg
       expect(eventsBack).toBeGreaterThan(SEEDS_OF_A_FORK);
       const all = ledgers.flatMap(({ lost }) => lost);
       expect([...lone].filter((one) => !isBack(one)).map((one) => outcomes.get(one?.xid ?? 0))).toEqual([]);
-      // Both sides work on the same few entities, so most transactions must stay out. `bench/reapply.ts` measures the share.
       expect(all.filter(isBack).length).toBeGreaterThan(lone.size);
       expect(all.filter(isBack).length).toBeLessThan(all.length);
       expect(await configurationFaults()).toEqual([]);
+      total.forks++;
+      total.lost += all.length;
+      total.back += all.filter(isBack).length;
     },
   );
+
+  it(`all forks together put back at least ${100 * LEAST_SHARE} % of their lost transactions`, ({ skip }) => {
+    skip(total.forks < FORKS, `only ${total.forks} of the ${FORKS} forks have passed`);
+    expect(total.back / total.lost, `${total.back} of ${total.lost}`).toBeGreaterThanOrEqual(LEAST_SHARE);
+  });
 });
