@@ -71,11 +71,8 @@ export function raftPaperPage(): string {
     `Each of ${raftMutants.length} mutants overrides one decision, and \`lightcone simulate raft --mutant list\` describes them. Every claim is broken by at least`,
     'one mutant, and every mutant breaks at least one claim; `test/protocols/raft-paper/mutants.campaign.ts` checks both.',
     '',
-    'The default search of the simulator finds all mutants but these, which no run of a whole group can show:',
-    '',
-    '| mutant | what it does | why no run shows it |',
-    '|---|---|---|',
-    ...raftMutants.flatMap(({ id, about, harmless }) => (harmless === undefined ? [] : [`| \`${id}\` | ${about} | ${harmless} |`])),
+    `The default search of the simulator finds all mutants but ${raftMutants.filter(({ harmless }) => harmless !== undefined).length}, which only cost time or messages, or change nothing that a whole group can show.`,
+    'With `--json`, the list gives the reason for each of those in `harmless`.',
     '',
   ].join('\n');
 }

@@ -39,44 +39,31 @@ export function commandsPage(): string {
   ].join('\n');
 }
 
-/** Rows of what has the same value: systems promise the same of many workloads, and one place proves many codes. */
+/** Groups the names that have the same value: a system promises the same for many workloads. */
 function byValue(entries: { readonly [name: string]: string }): (readonly [value: string, names: readonly string[]])[] {
   const by = new Map<string, string[]>();
   for (const [name, value] of Object.entries(entries)) by.set(value, [...(by.get(value) ?? []), name]);
   return [...by];
 }
 
-function refusals(name: string): string[] {
-  const codes = Object.entries(definiteCodes).find(([system]) => system === name)?.[1] ?? {};
-  return byValue(codes).map(([proof, same]) => `| ${same.map((code) => `\`${code}\``).join(', ')} | ${proof} |`);
-}
+const quoted = (names: readonly string[]): string => names.map((name) => `\`${name}\``).join(', ');
 
-function systemPart(system: System): string[] {
-  const [least, most] = system.capabilities.nodes;
-  const options = { nodes: Math.max(least, Math.min(3, most)), durationMs: 20_000, seed: 1 };
-  const rows = Object.entries(system.scenarios).map(([name, make]) => {
-    const { about = '', workload } = make(options);
-    return `| \`${name}\` | ${workload.kind} | ${about} |`;
-  });
+function systemPart({ name, about, requires, capabilities, scenarios }: System): string[] {
+  const [least, most] = capabilities.nodes;
+  const programs = requires.map(({ binary }) => binary);
+  const codes = Object.keys(Object.entries(definiteCodes).find(([system]) => system === name)?.[1] ?? {});
   return [
-    `## ${system.name}`,
+    `## ${name}`,
     '',
-    `${system.about[0]?.toUpperCase()}${system.about.slice(1)}. ${least} to ${most} nodes. Needs ${system.requires
-      .map(({ binary, package: name }) => `\`${binary}\` (Debian: ${name})`)
-      .join(', ')}.`,
-    `Faults: ${system.capabilities.faults.join(', ')}.`,
+    `${about[0]?.toUpperCase()}${about.slice(1)}. It runs on ${least} to ${most} nodes${programs.length === 0 ? '' : `, and needs ${quoted(programs)}`}.`,
+    '',
+    `* Faults: ${capabilities.faults.join(', ')}.`,
+    `* Scenarios: ${quoted(Object.keys(scenarios))}.`,
+    ...(codes.length === 0 ? [] : [`* Errors that count as failed: ${quoted(codes)}.`]),
     '',
     '| promise | workloads |',
     '|---|---|',
-    ...byValue(system.capabilities.workloads).map(([promise, workloads]) => `| ${promise} | ${workloads.join(', ')} |`),
-    '',
-    '| an update fails with | proof in its source |',
-    '|---|---|',
-    ...refusals(system.name),
-    '',
-    '| scenario | workload | what it does |',
-    '|---|---|---|',
-    ...rows,
+    ...byValue(capabilities.workloads).map(([promise, workloads]) => `| ${promise} | ${workloads.join(', ')} |`),
     '',
   ];
 }
@@ -86,10 +73,11 @@ export function systemsPage(): string {
     '# Systems',
     '',
     'The systems that `lightcone check SYSTEM` can start, break and check. [Measured behaviour](../testing/real-systems.md) shows results, and [disks and clocks](disk-and-clock-faults.md) what those faults need.',
+    '`lightcone check SYSTEM --scenario list` describes the scenarios, and `lightcone doctor` says how to install the servers.',
     '`npm run docs` generates this page from `src/clusters/adapters`.',
     '',
     'A server may return an error although it has written the update. An update therefore counts as failed only if the source code of the',
-    'server proves that it did not happen. Each system has a list of these error codes. With any other code the outcome is unknown.',
+    'server proves that it did not happen. The adapters cite that proof for each code below. With any other code the outcome is unknown.',
     '',
     ...Object.values(systems).flatMap(systemPart),
   ].join('\n');

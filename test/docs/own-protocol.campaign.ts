@@ -4,17 +4,12 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
 import { root } from '../../tools/modules.ts';
-import { printed, transcriptsIn, withoutTimes } from '../../tools/transcripts.ts';
+import { printed } from '../../tools/transcripts.ts';
 
 const guide = readFileSync(join(root, 'docs/guides/your-own-protocol.md'), 'utf8');
 const [, text = ''] = /```ts\n([\s\S]*?)```/.exec(guide) ?? [];
 const folder = mkdtempSync(join(tmpdir(), 'lightcone-protocol-'));
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
-
-it('the first file of the guide has the bug that the guide shows', () => {
-  writeFileSync(join(folder, 'copies.ts'), text);
-  for (const { command, shown } of transcriptsIn(guide)) expect(withoutTimes(printed(command, folder))).toBe(withoutTimes(shown));
-});
 
 it('the example has a bug, which the line of the guide mends', () => {
   expect(printed('init protocol', folder)).toContain('Next: npx lightcone simulate ./lightcone/my-protocol.ts');

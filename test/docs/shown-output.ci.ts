@@ -11,8 +11,8 @@ const read = (path: string): string => readFileSync(join(root, path), 'utf8');
 const transcripts = transcriptsIn(read('docs/guides/first-bug.md'));
 
 describe('what a new user reads first', () => {
-  it('has transcripts', () => {
-    expect(transcripts).toHaveLength(2);
+  it('has a transcript', () => {
+    expect(transcripts).toHaveLength(1);
   });
 
   it('shows the finding that `init program` and `simulate` print, apart from what `...` leaves out', {

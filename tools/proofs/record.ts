@@ -88,10 +88,12 @@ export function keepRow(row: RowRecord): void {
 
 const figure = (count: number): string => count.toLocaleString('en-US');
 
+const median = (values: readonly number[]): number => [...values].sort((a, b) => a - b)[values.length >> 1] ?? 0;
+
 /** `3 - 5 - 9`: smallest, median, largest; of two both, and one number where they are equal. */
 export function spread(values: readonly number[]): string {
   const sorted = [...values].sort((a, b) => a - b);
-  const [least, middle, most] = [sorted[0] ?? 0, sorted[sorted.length >> 1] ?? 0, sorted.at(-1) ?? 0];
+  const [least, middle, most] = [sorted[0] ?? 0, median(values), sorted.at(-1) ?? 0];
   if (sorted.length === 2 && least !== most) return `${figure(least)} – ${figure(most)}`;
   return least === most ? figure(least) : `${figure(least)} – ${figure(middle)} – ${figure(most)}`;
 }
@@ -137,7 +139,7 @@ export function proofTable(): string {
   const lines = record.rows.flatMap((kept) => {
     const row = rows.find((one) => nameOf(one) === kept.row);
     if (row === undefined) return [];
-    const acknowledged = spread(kept.runs.map((run) => run.acknowledged));
+    const acknowledged = figure(median(kept.runs.map((run) => run.acknowledged)));
     return [`| \`${commandOf(row)}\` | ${row.about} | ${outcomeOf(row, kept.runs)} | ${acknowledged} | ${seenIn(kept.runs)} |`];
   });
   return [
