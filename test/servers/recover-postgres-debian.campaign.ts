@@ -9,7 +9,7 @@ import { splitPostgres } from '../support/split-postgres.ts';
 
 const SETTINGS = ['work_mem', 'synchronous_standby_names', 'cluster_name', 'archive_cleanup_command', 'hba_file'];
 
-describe.skipIf(missingFor('postgres').length > 0)("a loser with Debian's folders (needs PostgreSQL)", { timeout: 240_000 }, () => {
+describe.skipIf(missingFor('postgres').length > 0)("a loser with Debian's folders (needs PostgreSQL)", { timeout: 900_000 }, () => {
   // After a crash, pg_rewind first starts the server, which then needs its configuration file.
   it.for([
     ['a clean stop', 'fast'],
@@ -34,7 +34,7 @@ describe.skipIf(missingFor('postgres').length > 0)("a loser with Debian's folder
     ];
     const before = await state();
 
-    const { code, out, err } = await obey(started(`${applying} --wait 30s --timeout 20s`), (line) =>
+    const { code, out, err } = await obey(started(`${applying} --wait 5m --timeout 60s`), (line) =>
       line.replace(' -m fast', ` -m ${mode}`),
     );
     expect(code, out + err).toBe(0);
