@@ -5,7 +5,7 @@
  * 2. Its messages are received in order. Its error or its exit comes after its last message.
  * 3. The caller decides what follows from the end of a thread.
  */
-import { MessageChannel, receiveMessageOnPort, Worker, type WorkerOptions } from 'node:worker_threads';
+import { MessageChannel, receiveMessageOnPort, threadId, Worker, type WorkerOptions } from 'node:worker_threads';
 import { LightconeError } from '../core/index.ts';
 import type { Envelope, MemberData } from './pool-member.ts';
 
@@ -30,10 +30,16 @@ export interface Thread<Request, Message> {
   stop(): Promise<unknown>;
 }
 
+let hasStartedThread = false;
+
+/** True in the first thread that a process has started, such as that of the command, until this thread starts a pool. */
+export const isOnlyWorker = (): boolean => threadId === 1 && !hasStartedThread;
+
 function startThread<Request, Message>(slot: number, options: PoolOptions<Request>): Thread<Request, Message> {
   const { script, data, env, stopRequest } = options;
   const { port1: port, port2 } = new MessageChannel();
   const member: MemberData = { slot, port: port2, requestCount: new Int32Array(new SharedArrayBuffer(Int32Array.BYTES_PER_ELEMENT)) };
+  hasStartedThread = true;
   const worker = new Worker(script, { workerData: { ...data, ...member }, transferList: [port2], env });
   const inbox: Message[] = [];
   let end: { readonly error: unknown } | 'exited' | null = null;

@@ -8,6 +8,7 @@ import { setFlagsFromString } from 'node:v8';
 import { isMainThread } from 'node:worker_threads';
 import type { Node, ParseResult } from 'libpg-query';
 import { lazily } from '../../../base/node/lazy-packages.ts';
+import { isOnlyWorker } from '../../../base/node/thread-pool.ts';
 
 interface Parser {
   _malloc(bytes: number): number;
@@ -27,8 +28,8 @@ const TIERING_FLAGS = ['wasm-tier-up', 'wasm-dynamic-tiering', 'wasm-lazy-compil
 function load(require: NodeJS.Require): Parser {
   const { Module } = Reflect.get(globalThis, 'WebAssembly') as { Module: new (bytes: Uint8Array) => object };
   const code = readFileSync(require.resolve('libpg-query/wasm/libpg-query.wasm'));
-  // A worker would change the flags while the other workers compile their databases.
-  const flags = isMainThread ? TIERING_FLAGS : [];
+  // A worker among others would change the flags while they compile their databases.
+  const flags = isMainThread || isOnlyWorker() ? TIERING_FLAGS : [];
   for (const flag of flags) setFlagsFromString(`--no-${flag}`);
   const module = { compiledWasm: new Module(code), printErr: () => {} };
   // The flags apply to the whole process, and V8 rejects cached code while they are changed.
