@@ -14,7 +14,7 @@ const MOST_FOLDERS = 2000;
 
 /** The real path, or null if that is no socket. */
 function socketAt(path: string): string | null {
-  return attempt(() => (statSync(path).isSocket() ? realpathSync.native(path) : null)) ?? null;
+  return attempt(() => (statSync(path, { throwIfNoEntry: false })?.isSocket() ? realpathSync.native(path) : null)) ?? null;
 }
 
 /** The kernel remembers a path as it was given, so a relative path is tried from the working directory of each process. */
