@@ -59,9 +59,11 @@ export class PausedTest {
       probes: [],
       hasShortIds: true,
     };
-    const { outcome } = await this.#carryOut({ experiment, processes });
-    const { ok = false, status, body } = outcome?.answers[0] ?? {};
-    if (outcome === null || !ok) return `it got ${isObject(body) && typeof body.refusal === 'string' ? body.refusal : 'no answer'}`;
+    const reply = await this.#carryOut({ experiment, processes });
+    if (reply.outcome === null) return `it got no answer (${reply.breakdown.summary})`;
+    const { outcome } = reply;
+    const { ok = false, status, body, error } = outcome.answers[0] ?? {};
+    if (!ok) return `it got ${isObject(body) && typeof body.refusal === 'string' ? body.refusal : `no answer (${error})`}`;
     if (status !== entry.response.status) return `it got status ${status} in the place of ${entry.response.status}`;
     this.hasEffect = outcome.changes.length + outcome.outsideCalls.length > 0;
     const places = writesOf(outcome.steps).effects.map(({ place }) => place);
