@@ -1,0 +1,19 @@
+/** `npm start`, as the README promises it. */
+import { spawnSync } from 'node:child_process';
+import { expect, it } from 'vitest';
+import { root } from '../../tools/modules.ts';
+import { expectExcerpt } from '../support/excerpt.ts';
+
+it('`npm start` shows a race with its lines and a working remedy, then the validation and the next command', () => {
+  const { status, stdout, stderr } = spawnSync('npm', ['start'], { cwd: root, encoding: 'utf8' });
+  expect(status, stdout + stderr).toBe(0);
+  expectExcerpt(
+    stdout,
+    `FINDING 1 race:redeem+redeem:redemptions ... Cause: check-then-insert.
+    ... at examples/voucher/server.js:12 | if (findRedemption.get(customer)) return 409;
+    ... at examples/voucher/server.js:14 | addRedemption.run(customer, cents);
+    ... Remedy (tried, works): ... CREATE UNIQUE INDEX ... ON redemptions (customer);
+    ... PASS: raft had no split brain ...`,
+  );
+  expect(stdout).toMatch(/\n {2}npx lightcone record\n$/);
+});
