@@ -84,6 +84,7 @@ describe('the manual', () => {
     ['README.md', 1000],
     ['docs/tutorial.md', 1200],
     ['docs/guides/', 50_000],
+    ['skills/', 800],
   ])('keeps %s within %i words', (start, limit) => {
     const words = prose.filter((path) => path.startsWith(start)).reduce((sum, path) => sum + countWords(path), 0);
     expect(words).toBeGreaterThan(0);

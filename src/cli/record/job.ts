@@ -22,6 +22,17 @@ import { wrapped } from '../shell/report.ts';
 import { rerunCommand } from '../shell/rerun.ts';
 import type { Io } from '../shell/verb.ts';
 
+/** The fields of `--json` about a recording. */
+export interface SavedRecording {
+  /** The path of the file. */
+  readonly recording: string;
+  readonly operations: readonly string[];
+  /** Null for the project's tests, which are not replayed. */
+  readonly replays: boolean | null;
+  /** The command of the search. Null if the user has to put the file in its place first. */
+  readonly next: string | null;
+}
+
 export interface RecordJob {
   /** The definition, as the user has named it. */
   readonly file: string;
@@ -47,6 +58,7 @@ export interface RecordJob {
   /** It prints no secret. */
   readonly io: Io;
   readonly redact: Redactor;
+  readonly onSaved?: ((saved: SavedRecording) => void) | undefined;
 }
 
 export const print = ({ io, redact }: RecordJob, text: string): void => io.out(wrapped(oneLine(redact(text)), '', io.reportWidth));
@@ -79,9 +91,15 @@ function findLostNames(job: RecordJob, saved: Recording): readonly string[] {
 }
 
 /** Says what has become of the file's former content, and what to do next. Returns the exit code. */
-export function concludeRecording(job: RecordJob, saved: Recording, replays = true): number {
+export function concludeRecording(job: RecordJob, saved: Recording, operations: readonly string[], replays: boolean | null): number {
   const { target, io } = job;
-  const shown = relative('.', job.path);
+  const [shown, next] = [relative('.', job.path), nextCheckOf(job)];
+  job.onSaved?.({
+    recording: target.path,
+    operations: operations.map((name) => job.redact(name)),
+    replays,
+    next: target.path === shown ? next : null,
+  });
   if (target.backupPath !== undefined) {
     const names = target.wasUnreadable ? ' It could not be read, so its names were not taken over: copy those that you have edited.' : '';
     print(job, `The previous recording is kept in ${target.backupPath}.${names}`);
@@ -104,15 +122,17 @@ export function concludeRecording(job: RecordJob, saved: Recording, replays = tr
       job,
       `No longer in the recording: ${lost.join(', ')}. Update \`skip\`, \`accept\`, \`atLeastOnce\` and the regression tests that use such a name.`,
     );
-  if (!replays) print(job, '`check` cannot pass until you mend that and record with --fresh, or name those requests in `recording.skip`.');
-  io.out(describeNextCheck(job));
-  return job.undelivered.length > 0 ? exitCodes.environment : replays ? 0 : exitCodes.unknown;
+  if (replays === false)
+    print(job, '`check` cannot pass until you mend that and record with --fresh, or name those requests in `recording.skip`.');
+  io.out(`Next: ${next}`);
+  return job.undelivered.length > 0 ? exitCodes.environment : replays === false ? exitCodes.unknown : 0;
 }
 
-function describeNextCheck({ file, args }: RecordJob): string {
+function nextCheckOf({ file, args }: RecordJob): string {
   const command = rerunCommand(['check', /^\.{0,2}\//.test(file) ? file : `./${file}`], {
     quick: true,
     'no-fence': args.has('no-fence'),
+    json: args.has('json'),
   });
-  return `Next: ${command}${args.has('database') ? ' --database URL' : ''}`;
+  return `${command}${args.has('database') ? ' --database URL' : ''}`;
 }

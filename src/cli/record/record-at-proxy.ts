@@ -106,13 +106,11 @@ function reviewSession(job: RecordJob, log: LiveLog, recorded: RecordedSession, 
   return keepsEarlier || !addition.hasOperations ? null : addition;
 }
 
-function reportSaved(job: RecordJob, saved: Recording, addition: Addition, trial: TrialResult): void {
-  const { operations } = programOf(job, job.fill(saved).entries);
-  const names = operations.map(({ name }) => name);
+function reportSaved(job: RecordJob, saved: Recording, names: readonly string[], addition: Addition, trial: TrialResult): void {
   printPrivateContent(job, addition, trial);
   printSecretTraces(job, omitCredentials(addition.entries, trial.unneeded), saved.entries);
   print(job, `Saved ${counted(names.length, 'operation')} in ${job.target.path}: ${names.join(', ')}.`);
-  if (operations.length > MOST_OPERATIONS)
+  if (names.length > MOST_OPERATIONS)
     print(job, `A search takes at most ${MOST_OPERATIONS}: leave some out with \`recording: { skip: ['name*'] }\`.`);
 }
 
@@ -125,8 +123,10 @@ async function replayAndReport(
   const trial = await tryCredentials(job, replays, addition);
   const final =
     addition.credentials.size === 0 ? saved : saveRecording(job, { entries: omitCredentials(addition.entries, trial.unneeded), notTested });
-  reportSaved(job, final, addition, trial);
-  return concludeRecording(job, final, await replays.confirm(job.fill(final).entries));
+  const { entries } = job.fill(final);
+  const names = programOf(job, entries).operations.map(({ name }) => name);
+  reportSaved(job, final, names, addition, trial);
+  return concludeRecording(job, final, names, await replays.confirm(entries));
 }
 
 function portsOf(job: RecordJob): Parameters<typeof recordRequests>[1]['ports'] {

@@ -38,6 +38,7 @@ import { createPrivateFolder, makeCopy, PRIVATE_FOLDER } from './from.ts';
 import type { RecordJob } from './job.ts';
 import { type NewDefinition, writeDefinition } from './new-definition.ts';
 import { digestOfCommand, recordAtProxy } from './record-at-proxy.ts';
+import { recordAsJson } from './record-json.ts';
 import { recordTestsOrClient } from './record-tests.ts';
 
 const BACKUP_FOLDER = '.lightcone/recordings';
@@ -120,7 +121,7 @@ async function record(job: RecordJob, written: NewDefinition | null): Promise<nu
   return recordTestsOrClient(job, () => (written?.failure ? Promise.reject(written.failure) : recordAtProxy(job, written)));
 }
 
-export async function recordProgram(args: Arguments, io: Io): Promise<number> {
+async function defineAndRecord(args: Arguments, io: Io, onSaved?: RecordJob['onSaved']): Promise<number> {
   const [file = DEFINITION] = args.positionals;
   const isMissing = resolve(file) === resolve(DEFINITION) && !existsSync(file);
   for (const option of ['run', 'command', 'migrate']) {
@@ -141,7 +142,7 @@ export async function recordProgram(args: Arguments, io: Io): Promise<number> {
   try {
     const copy = args.has('from') ? await makeCopy(isMissing ? null : file, args, io) : null;
     const written = isMissing ? await writeDefinition(args, io, copy) : null;
-    const job = await createJob(file, args, io);
+    const job = { ...(await createJob(file, args, io)), onSaved };
     ({ redact } = job);
     return await record(job, written ?? (takesStubs(file) ? { failure: null, addHosts: (origins) => addStubs(file, origins) } : null));
   } catch (error) {
@@ -149,3 +150,6 @@ export async function recordProgram(args: Arguments, io: Io): Promise<number> {
     throw redactError(error, redact);
   }
 }
+
+export const recordProgram = (args: Arguments, io: Io): Promise<number> =>
+  args.has('json') ? recordAsJson(io, (collecting, onSaved) => defineAndRecord(args, collecting, onSaved)) : defineAndRecord(args, io);

@@ -62,8 +62,9 @@ export async function recordTests(job: RecordJob): Promise<number> {
   if (failure !== '') io.err(redact(`The test command has failed.${failure}`).split('\n').map(oneLine).join('\n'));
   for (const line of notTested) print(job, `Not tested: ${line}.`);
   print(job, `Of ${counted(requestCount, 'request')}, ${writingCount} succeeded and changed data.`);
-  print(job, `Saved ${counted(operations.length, 'operation')} in ${target.path}: ${saved.entries.map(({ name }) => name).join(', ')}.`);
-  return concludeRecording(job, saved);
+  const names = saved.entries.flatMap(({ name }) => name ?? []);
+  print(job, `Saved ${counted(operations.length, 'operation')} in ${target.path}: ${names.join(', ')}.`);
+  return concludeRecording(job, saved, names, null);
 }
 
 /** Tests that serve no request themselves may be clients of BASE_URL. `recordAsClient` resolves with null if they are not. */

@@ -55,6 +55,7 @@ export const recordVerb: Verb = {
       kind: 'flag',
       summary: 'run without namespaces, so that the services and the command can reach your real servers and files',
     },
+    { name: 'json', kind: 'flag', summary: 'print the result as JSON' },
   ],
   examples: [
     ['record', 'starts your application on temporary databases, and records your clicks until Ctrl-C'],

@@ -3,10 +3,10 @@
  * an exit code.
  */
 
-import { errorKinds, exitCodes, hideSecrets, InvariantViolation, LightconeError } from '../../base/core/index.ts';
+import { exitCodes } from '../../base/core/index.ts';
 import { parseArguments, suggestion, usageError } from './arguments.ts';
+import { describeFailure, errorField, failureOf, printsJsonErrors, withoutLogins } from './failure.ts';
 import { generalHelp, nextCommands, verbHelp } from './help.ts';
-import { fileError } from './output-file.ts';
 import type { Io, Verb, VerbEntry } from './verb.ts';
 import { verbs as allVerbs, loaded } from './verbs.ts';
 import { version } from './version.ts';
@@ -41,33 +41,37 @@ async function dispatch(args: readonly string[], io: Io, verbs: Verbs): Promise<
   return exitCodes.pass;
 }
 
-/** Whatever a user typed at the wrong place: no password of an address is repeated. */
-const withoutLogins = (text: string): string => hideSecrets(text, { kind: 'own' });
-
 /** Prints an error as one sentence and returns the exit code. Stack traces appear only with LIGHTCONE_DEBUG=1. */
 export function explain(thrown: unknown, io: Io): number {
-  const error = fileError(thrown);
   if (io.environment.LIGHTCONE_DEBUG === '1' && thrown instanceof Error) io.err(withoutLogins(String(thrown.stack)));
-  if (error instanceof LightconeError) {
-    io.err(withoutLogins(error.code === 'LC_INTERRUPTED' ? error.message : `${error.code}: ${error.message}`));
-    return error.exit;
+  const failure = failureOf(thrown);
+  io.err(describeFailure(failure));
+  return failure.exit;
+}
+
+/** A command that fails before it has a document of its own prints its error as the document. */
+async function dispatchWithJsonErrors(args: readonly string[], io: Io, verbs: Verbs): Promise<number> {
+  let [hasPrinted, hasReport] = [false, false];
+  const out: Io['out'] = (text) => {
+    hasPrinted = true;
+    io.out(text);
+  };
+  const handOver: Io['handOver'] = (report) => {
+    hasReport = report !== null;
+    io.handOver?.(report);
+  };
+  try {
+    return await dispatch(args, { ...io, out, ...(io.handOver && { handOver }) }, verbs);
+  } catch (error) {
+    if (!hasPrinted && !hasReport) io.out(JSON.stringify(errorField(failureOf(error)), null, 2));
+    throw error;
   }
-  if (error instanceof InvariantViolation) {
-    io.err(`broken invariant ${error.message}`);
-    return exitCodes.violation;
-  }
-  if (error instanceof RangeError && /allocation failed|Invalid (typed )?array (buffer )?length/i.test(error.message)) {
-    io.err(`LC_MEMORY: memory ran out (${errorKinds.LC_MEMORY.advice})`);
-    return errorKinds.LC_MEMORY.exit;
-  }
-  io.err(`LC_BUG: ${error instanceof Error ? error.message : String(error)} (${errorKinds.LC_BUG.advice})`);
-  return errorKinds.LC_BUG.exit;
 }
 
 /** Runs one command and returns its exit code. It never throws. */
 export async function run(args: readonly string[], io: Io, verbs: Verbs = allVerbs): Promise<number> {
   try {
-    return await dispatch(args, io, verbs);
+    return await (printsJsonErrors(args) ? dispatchWithJsonErrors : dispatch)(args, io, verbs);
   } catch (error) {
     return explain(error, io);
   }

@@ -34,6 +34,7 @@ describe('the published package', () => {
         'dist/report/template.html',
         'native/conductor.c',
         'native/preload.c',
+        'skills/lightcone/SKILL.md',
       ]),
     );
     const program = files.filter((path) => !/^(docs|examples|node_modules)\/|^bench\/README\.md$/.test(path));

@@ -3,6 +3,7 @@ import { fstatSync } from 'node:fs';
 import { SHARE_ENV, Worker } from 'node:worker_threads';
 import { errorKinds, exitCodes } from '../../../base/core/index.ts';
 import { setLimitTimer } from '../duration.ts';
+import { errorField, printsJsonErrors } from '../failure.ts';
 import type { Io, PendingReport } from '../verb.ts';
 import type { WorkerMessage, WorkerStart } from '../worker-io.ts';
 import { deliverReport } from './handover.ts';
@@ -79,11 +80,14 @@ export class CommandThread {
   #error: Error | null = null;
   #isOver = false;
   #hasFailed = false;
+  /** With `--json`, until the command has printed its document. */
+  #owesDocument: boolean;
 
   constructor(entry: URL, start: Omit<WorkerStart, 'flag'>, terminal: Terminal) {
     const { args } = start;
     const [name = ''] = args;
     this.#terminal = terminal;
+    this.#owesDocument = printsJsonErrors(args);
     this.#readsInput = args.some((word) => word === '-' || word === '--history=-') || (name === 'plan' && args[1] === 'init');
     this.#interruptingSignals = services.has(name) ? ['SIGINT', 'SIGTERM'] : ['SIGINT'];
     for (const signal of this.#interruptingSignals) process.on(signal, this.#interruption.interrupt);
@@ -105,6 +109,7 @@ export class CommandThread {
     // A thread that was given up must not add to the report that was delivered for it.
     if (this.#hasFailed) return;
     this.#interruption.noteProgress();
+    if (message.kind === 'out') this.#owesDocument = false;
     if (message.kind === 'exit') this.#end(message.code);
     else if (message.kind === 'report') this.#keepReport(message.report);
     else if (message.kind === 'limit') this.#endAfter(message.limitMs);
@@ -163,6 +168,10 @@ export class CommandThread {
   #fail(text: string | null, code: number): void {
     this.#hasFailed = true;
     if (text !== null) this.#terminal.err(text);
+    if (this.#owesDocument && !this.#isOver && this.#report === null) {
+      const failure = { code: code === exitCodes.interrupted ? 'LC_INTERRUPTED' : 'LC_NO_VERDICT', message: text ?? 'interrupted' };
+      this.#terminal.out(JSON.stringify(errorField(failure), null, 2));
+    }
     this.#end(code);
     void this.#worker.terminate();
   }
