@@ -83,6 +83,7 @@ describe('the manual', () => {
   it.each([
     ['README.md', 1000],
     ['docs/tutorial.md', 1200],
+    ['docs/', 135_000],
     ['docs/guides/', 50_000],
     ['skills/', 800],
   ])('keeps %s within %i words', (start, limit) => {

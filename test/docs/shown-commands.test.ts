@@ -20,9 +20,9 @@ describe('every command that the README, the manual and the examples show', () =
     expect(Object.keys(shownResults).sort()).toEqual([...runnable].sort());
   });
 
-  it.each([...readFileSync(join(root, 'README.md'), 'utf8').matchAll(/^npx lightcone ([^#\n]+)/gm)].map(([, typed = '']) => typed.trim()))(
-    "the README's `%s` is understood",
-    (typed) => expectUnderstood(typed.split(' ')),
+  it.each(readFileSync(join(root, 'skills/lightcone/SKILL.md'), 'utf8').match(/(?<=^npx lightcone )[^>\n]+/gm) ?? ['none'])(
+    "the skill's `%s` is understood",
+    (typed) => expectUnderstood(typed.match(/'[^']*'|\S+/g) ?? []),
   );
 
   it('are more than a few', () => expect(shownCommands.length).toBeGreaterThan(15));

@@ -10,7 +10,7 @@ const BROKEN = {
   'program.mjs': `export default { command: 'echo "no licence for $API_KEY" >&2; exit 7', envFile: '.env', operations: { buy: ({ url }) => fetch(url) } };`,
 };
 
-async function documentOf(folder, words) {
+async function documentOf(folder: string, words: readonly string[]) {
   const { code, out } = await lightcone(folder, [...words, '--json']);
   return { code, document: JSON.parse(out) };
 }

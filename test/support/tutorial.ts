@@ -1,6 +1,6 @@
 /** For tests: follows docs/tutorial.md as it is written, in an empty folder and without root. */
 import assert from 'node:assert/strict';
-import { execFileSync, spawnSync } from 'node:child_process';
+import { execFileSync, type SpawnOptions, spawnSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -36,9 +36,9 @@ function stepsOf(page: string): { readonly script: string; readonly shown: strin
 
 /**
  * `fillCheckout` puts the package or the repository into the folder that the page calls `/path/to/lightcone`.
- * Returns the reader's folder, which is removed after the test.
+ * Returns the options with which further commands run as the reader, in a folder that is removed after the test.
  */
-export function followTutorial(page: string, fillCheckout: (folder: string) => void): string {
+export function followTutorial(page: string, fillCheckout: (folder: string) => void): SpawnOptions & { readonly cwd: string } {
   const home = mkdtempSync(join(tmpdir(), 'lightcone-tutorial-'));
   onTestFinished(() => rmSync(home, { recursive: true, force: true }));
   const [checkout, project] = [join(home, 'checkout'), join(home, 'shop')];
@@ -55,15 +55,11 @@ export function followTutorial(page: string, fillCheckout: (folder: string) => v
     npm_config_audit: 'false',
     npm_config_update_notifier: 'false',
   };
+  const asReader = { cwd: project, env, ...(isRoot && { uid: NOBODY, gid: NOBODY }) };
   for (const { script, shown } of stepsOf(page.replaceAll('/path/to/lightcone', checkout))) {
-    const { status, stdout, stderr } = spawnSync('sh', ['-ec', script], {
-      cwd: project,
-      env,
-      encoding: 'utf8',
-      ...(isRoot && { uid: NOBODY, gid: NOBODY }),
-    });
+    const { status, stdout, stderr } = spawnSync('sh', ['-ec', script], { ...asReader, encoding: 'utf8' });
     expect(status, `${script}\n${stdout}\n${stderr}`).toBe(/^VIOLATION/m.test(shown) ? 1 : 0);
     expectExcerpt(stdout, shown);
   }
-  return project;
+  return asReader;
 }
