@@ -5,9 +5,10 @@
  */
 import { cpSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { expect, it } from 'vitest';
+import { expect, it, vi } from 'vitest';
+import { runInProcess } from '../../src/cli/testing.ts';
 import { root } from '../../tools/modules.ts';
-import { lightcone, ownFolder } from '../support/command-line.ts';
+import { ownFolder } from '../support/command-line.ts';
 
 interface Sample {
   /** The name of the file in `runs`. */
@@ -62,16 +63,18 @@ const folder = ownFolder('released-findings');
 cpSync(join(root, 'test', 'released', 'findings-1'), folder, { recursive: true });
 symlinkSync(join(root, 'node_modules'), join(folder, 'node_modules'));
 
+vi.stubEnv('LIGHTCONE_SHRINK_SECONDS', '0');
+
+/** In this process, because a new process would load and warm up the simulator for each search. */
 async function simulate(program: string, expectedCode: number, ...flags: readonly string[]): Promise<Report> {
-  const args = ['simulate', `./${program}.mjs`, ...flags, '--json'];
-  const { code, out, err } = await lightcone(folder, args, { LIGHTCONE_SHRINK_SECONDS: '0' });
+  const { code, out, err } = await runInProcess(['simulate', join(folder, `${program}.mjs`), ...flags, '--json'].join(' '));
   expect(code, out + err).toBe(expectedCode);
   return JSON.parse(out) as Report;
 }
 
 async function replay({ run, program }: Sample): Promise<{ saved: SavedRun; report: Report }> {
-  const file = `runs/${run}.json`;
-  const saved = JSON.parse(readFileSync(join(folder, file), 'utf8')) as SavedRun;
+  const file = join(folder, 'runs', `${run}.json`);
+  const saved = JSON.parse(readFileSync(file, 'utf8')) as SavedRun;
   const report = await simulate(program, 1, '--scenario', file);
   expect(report.violation).toMatchObject({ invariant: saved.violation.invariant, message: saved.violation.message });
   return { saved, report };
