@@ -28,7 +28,7 @@ export function errorsPage(): string {
     '# Errors',
     '',
     'Every operating error is a `LightconeError` with one of these codes. On the command line it is one sentence with the code and the',
-    'offending value. An error is *definite* unless it is marked otherwise: the operation certainly did not take effect. `npm run docs` generates this page from',
+    'offending value. An error is *definite* if the operation certainly did not take effect; the others are marked. `npm run docs` generates this page from',
     '`src/base/core/error-kinds.ts`.',
     '',
     '## Exit codes',
