@@ -1,4 +1,4 @@
-/** For campaigns: a temporary project with packages of the npm registry, and `lightcone simulate` in it. */
+/** A temporary project with packages of the npm registry, and `lightcone simulate` in it. */
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
