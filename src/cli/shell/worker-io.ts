@@ -9,6 +9,7 @@ import { isMainThread, type MessagePort, parentPort, workerData } from 'node:wor
 import { LightconeError } from '../../base/core/index.ts';
 import { useNativeHash } from '../../libraries/crypto/index.ts';
 import { run } from './main.ts';
+import { resolveSourcesDirectly } from './source-imports.ts';
 import { usePulseSlot } from './supervision/pulses.ts';
 import type { Io, PendingReport, Verb } from './verb.ts';
 
@@ -67,6 +68,7 @@ export async function work(verbs?: readonly Verb[]): Promise<void> {
   if (isMainThread || parentPort === null) throw new LightconeError('LC_BUG', 'the working thread was started as a process');
   const start = workerData as WorkerStart;
   nodeModule.enableCompileCache?.();
+  resolveSourcesDirectly();
   useNativeHash();
   usePulseSlot(0);
   const code = await run(start.args, workerIo(parentPort, start), verbs);
