@@ -2,7 +2,8 @@ import { execFileSync, type SpawnOptions, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { copyFileSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { expect, it } from 'vitest';
+import { expect, it, onTestFinished } from 'vitest';
+import { loopbackPorts } from '../../../src/clusters/nemesis/index.ts';
 import { root } from '../../../tools/modules.ts';
 import { canFollowTutorial, followTutorial, tutorial } from '../../support/tutorial.ts';
 import { folder } from './installation.ts';
@@ -31,7 +32,10 @@ async function followReadme(asReader: SpawnOptions) {
   const shell = (script: string) => execFileSync('sh', ['-ec', script], asReader);
   shell('mv shop/views.py fixed.txt; cp node_modules/lightcone/examples/gift-cards/shop/views.py shop; rm -r lightcone');
 
-  const recorder = start(record, asReader);
+  // The shop's usual port may be taken by a server of the developer.
+  const ports = loopbackPorts();
+  onTestFinished(() => ports.close());
+  const recorder = start(`${record.replace(/#.*/, '')} --port ${await ports.take()}`, asReader);
   try {
     await expect.poll(() => recorder.output, { timeout: 300_000 }).toMatch(/^Open http/m);
     const [, url] = /^Open (\S+)/m.exec(recorder.output) ?? [];
