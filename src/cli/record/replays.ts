@@ -5,6 +5,7 @@ import type { ReplayAnew } from '../../services/real-runner/index.ts';
 import { type Entry, formatHar, isReading, type ObservedReplay } from '../../services/recording/index.ts';
 import { print, programOf, type RecordJob } from './job.ts';
 
+/** Before a request is blamed, a second replay gives background work the time that it had in the recording, up to this. */
 const LONGEST_PAUSE_MS = 5000;
 
 export class Replays {

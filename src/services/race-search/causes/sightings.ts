@@ -16,6 +16,7 @@ import { damageOf } from './damage.ts';
 
 export type Sighted = Confirmation & { readonly repeats: { readonly seen: number; readonly tried: number } };
 
+/** A new cause is repeated this often, the last time on newly started processes. */
 const REPEATS = 4;
 const TRIES_AFTER_START = 2;
 /** They show, nine times out of ten, what a service does at random in one request out of ten. */

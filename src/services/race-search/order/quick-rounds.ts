@@ -21,6 +21,7 @@ import { Round, type Visit } from './round.ts';
 /** `postponed`: the same is to be done again when objections may be examined. */
 type VisitResult = 'finished' | 'unfinished' | 'postponed';
 
+/** In the first round, a pair gets its next candidates only when all pairs have had this many. */
 const CANDIDATES_PER_TURN = 2;
 
 /**

@@ -41,7 +41,9 @@ import { differingFacts } from './diagnosis.ts';
 import { insertsDespiteMatch } from './schema-remedies.ts';
 import { shapeOfStep } from './statements.ts';
 
+/** The other writers of the table that a trial runs, because an index or a constraint could refuse them. */
 const MOST_OTHER_WRITERS = 3;
+/** The other pairs with the same cause that a trial repeats. The result names the rest as not tried. */
 const MOST_RELATED_PAIRS = 3;
 /** Longer calls, and calls that share no memory, are held only at the statements that conflict. */
 const MOST_STEPS_FOR_ALL_HOLDS = 16;

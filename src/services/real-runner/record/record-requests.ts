@@ -48,6 +48,7 @@ export interface RecordOptions extends RunOptions, Omit<RecorderListener, 'onEnd
 const TICK_MS = 500;
 /** For the request that has its turn when the recording ends. */
 const LAST_TURN_MS = 3000;
+/** After a slower start, the final replay puts the data back instead of running `setup` again. */
 const LONGEST_REPEATED_SETUP_MS = 30_000;
 const CLIENT_WRITES = 'what the command of --run wrote to the databases by itself, which no replay repeats; make that a step of `setup`';
 

@@ -14,6 +14,7 @@ type Failures = { readonly [name: string]: string };
 
 /** The seeds before it are those of `prepare`, of an experiment and of its twin. */
 const FIRST_STUB_SEED = 3;
+/** With `MOST_KEPT_BYTES`, this bounds the memory of each worker. The least recently used states are dropped first. */
 const MOST_KEPT_STATES = 200;
 const MOST_KEPT_BYTES = 256 * 2 ** 20;
 /** The times in a kept state fall behind the clock. Its age counts from the first replayed request. */

@@ -3,6 +3,7 @@ import type { Deployment } from './deployment.ts';
 import { complaintIn, errorIn } from './output.ts';
 
 const TICK_MS = 250;
+/** An attempt ends if its command is idle for this long after an error or a refused connection. */
 const LONGEST_IDLE_SECONDS = 6;
 /** A supervisor that restarts its service is never idle. */
 const MOST_REPEATS = 5;

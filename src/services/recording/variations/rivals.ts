@@ -29,6 +29,7 @@ export interface RivalPlan {
   readonly sharedItems: readonly string[];
 }
 
+/** A second user may have to repeat some of this many latest actions first, for example to fill a cart. */
 const MOST_EARLIER_ACTIONS = 5;
 const MOST_SESSION_CHANGES = 10;
 const MOST_FIELDS = 200;

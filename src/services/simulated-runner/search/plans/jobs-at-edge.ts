@@ -7,6 +7,7 @@ import { DAY_MS, JOB_MS, type PeriodicWork } from '../../faults/periodic/periodi
 import { settingsOf, withSettings } from '../../run/settings.ts';
 import type { PlanRequest } from './operations-plan.ts';
 
+/** Bounds the cost of the longer run: a service that polls often gets less than the whole wait. */
 const MOST_STEPS = 12_000;
 /** Work that comes this rarely may care for the hour, so it gets the whole day. */
 const RARE_MS = 900_000;
