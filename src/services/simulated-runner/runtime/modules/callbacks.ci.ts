@@ -63,6 +63,8 @@ import diagnostics from 'node:diagnostics_channel';
 import fs from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { simulateProgram } from ${JSON.stringify(new URL('../../index.ts', import.meta.url).href)};
+// With --expose-gc, Node.js would use another compile cache, and strip the types of all sources again.
+import { garbageCollector } from ${JSON.stringify(new URL('../../run/garbage.ts', import.meta.url).href)};
 const paths = fs.globSync(${JSON.stringify(addons)});
 const ADDON = paths.find((path) => !path.includes('musl')) ?? paths[0];
 const verdicts = {};
@@ -73,7 +75,7 @@ for (const ROUTE of ${JSON.stringify(Object.keys(routes))}) {
   verdicts[ROUTE] = await simulateProgram(program, async (sim) => void (await fetch(sim.url('n1')))).then(() => 'passed', (error) => error.code ?? error.message);
 }
 fs.finished = true;
-gc();
+garbageCollector()();
 console.log('a'.big(), fs.statfsSync('.'));
 diagnostics.channel('test').runStores(1, () => JSON.stringify([new Error(), new Map(), fs.realpathSync.native('.')]));
 await sleep(200);
@@ -83,7 +85,7 @@ fs.writeFileSync('verdicts.json', JSON.stringify(verdicts));
 it('no callback of a service overwrites a real file or ends the real process', () => {
   writeFileSync(new URL('service.mjs', folder), service);
   writeFileSync(new URL('runner.mjs', folder), runner);
-  const { status, stderr } = spawnSync(process.execPath, ['--expose-gc', 'runner.mjs'], {
+  const { status, stderr } = spawnSync(process.execPath, ['runner.mjs'], {
     cwd: folder,
     env: ownEnvironment,
     encoding: 'utf8',
