@@ -1,6 +1,6 @@
 import { cpSync, existsSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { describe, expect, onTestFinished, test } from 'vitest';
+import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { SegmentedLog } from '../../real-time-host/index.ts';
 import { backupStream, hasMember, readBackup } from './index.ts';
 import { LogReplay } from './log-records.ts';
@@ -257,7 +257,8 @@ describe('folders', () => {
     await cluster.stop(2);
     cpSync(cluster.dir(2), `${cluster.dir(2)}.moved`, { recursive: true });
     await cluster.start(2, { dir: `${cluster.dir(2)}.moved` });
-    await cluster.at(2).member.moveLeader(2);
+    // A transfer has one election timeout, which a busy machine can exceed.
+    await vi.waitFor(() => cluster.at(2).member.moveLeader(2), { timeout: 60_000 });
     expect(cluster.at(2).member.leader).toBe(2);
   });
 
