@@ -95,12 +95,18 @@ function withoutTimeLimit(words: string[], code: number): string[] {
   return [...words, ...(code === 1 ? ['--seeds', '2000'] : ['--until', 'covered'])];
 }
 
+/** In CI the other tests keep the cores busy, and each further thread would load the sources again. */
+function inOneThread(words: string[]): string[] {
+  const isSearch = words[0] === 'simulate' && !words.some((word) => /^--(seed|scenario|explore|parallel)$/.test(word));
+  return byLevel({ test: isSearch, all: false }) ? [...words, '--parallel', '1'] : words;
+}
+
 async function execute(command: string, shown: ShownResult): Promise<Ended> {
   const { after, cwd = '.', ci, all, code: expected, skipsShrinkingInCi } = shown;
   if (after !== undefined) await resultOf(after);
   const directory = join(clone, cwd);
   mkdirSync(directory, { recursive: true });
-  const words = withoutTimeLimit(withOptions(command, byLevel({ test: ci || undefined, all })), expected);
+  const words = inOneThread(withoutTimeLimit(withOptions(command, byLevel({ test: ci || undefined, all })), expected));
   const child = spawn(process.execPath, [join(clone, 'bin', 'lightcone.js'), ...words], {
     cwd: directory,
     env: {
