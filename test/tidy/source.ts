@@ -2,6 +2,7 @@
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { dirname, join, relative, sep } from 'node:path';
 import { parseAst } from 'vitest/node';
+import { getOrCreate } from '../../src/base/core/index.ts';
 import { isPure, moduleOf, root } from '../../tools/modules.ts';
 
 /** A node of the ESTree: only what the rules read. */
@@ -19,6 +20,7 @@ export interface SourceFile {
   /** Relative to the repository, with `/`. */
   readonly path: string;
   readonly text: string;
+  /** Parsed on first use. */
   readonly tree: Tree;
   readonly module: string | null;
   readonly kind: Kind;
@@ -48,13 +50,24 @@ function kindOfFile(path: string): Kind {
   return name === 'index.ts' && moduleOf(path) !== null && dirname(path) === `src/${moduleOf(path)}` ? 'api' : 'source';
 }
 
+const trees = new WeakMap<SourceFile, Tree>();
+const imports = new WeakMap<SourceFile, readonly Import[]>();
+
 /** `path` decides the module and kind, so a made-up path judges a snippet as if it stood there. */
 export function sourceFile(path: string, text: string): SourceFile {
   const module = moduleOf(path);
   const kind = kindOfFile(path);
-  const tree = parseAst(text, { lang: path.endsWith('x') ? 'tsx' : 'ts' }) as unknown as Tree;
   const pure = module !== null && isPure(module) && (kind === 'source' || kind === 'api');
-  return { path, text, tree, module, kind, pure };
+  return {
+    path,
+    text,
+    module,
+    kind,
+    pure,
+    get tree() {
+      return getOrCreate(trees, this, () => parseAst(text, { lang: path.endsWith('x') ? 'tsx' : 'ts' }) as unknown as Tree);
+    },
+  };
 }
 
 export const readSources = (): SourceFile[] =>
@@ -111,7 +124,9 @@ export interface Import {
 }
 
 /** What a file imports or re-exports, `import()` with a constant included. */
-export function importsOf(file: SourceFile): Import[] {
+export const importsOf = (file: SourceFile): readonly Import[] => getOrCreate(imports, file, () => findImports(file));
+
+function findImports(file: SourceFile): Import[] {
   const found: Import[] = [];
   walk(file.tree, (node) => {
     const source = node.source;
