@@ -89,22 +89,14 @@ async function measure(shop: Shop): Promise<readonly Figure[]> {
     const { transactions } = JSON.parse(await recover(stage, 'reapply', 'lightcone-recovery', '--apply', '--json'));
     const checkouts = Number(await winner.sql('SELECT count(*) FROM orders WHERE side = 0'));
     const what = `${shop.keys} keys, ${shop.lowersStock ? 'with' : 'without'} stock`;
-    const barOf = (least?: number) => (least === undefined ? {} : { bar: `>= ${least}` });
+    const figureOf = (metric: string, value: number, unit: 'transactions' | 'checkouts', note: string): Figure => {
+      const least = shop.least[unit];
+      const figure = { metric: `${what}: ${metric}`, value, unit, note };
+      return least === undefined ? figure : { ...figure, bar: `>= ${least}` };
+    };
     return [
-      {
-        metric: `${what}: put back`,
-        value: transactions.applied,
-        unit: 'transactions',
-        ...barOf(shop.least.transactions),
-        note: `of ${TRANSACTIONS}; one seeded run`,
-      },
-      {
-        metric: `${what}: checkouts put back`,
-        value: checkouts,
-        unit: 'checkouts',
-        ...barOf(shop.least.checkouts),
-        note: `of ${TRANSACTIONS / 10}`,
-      },
+      figureOf('put back', transactions.applied, 'transactions', `of ${TRANSACTIONS}; one seeded run`),
+      figureOf('checkouts put back', checkouts, 'checkouts', `of ${TRANSACTIONS / 10}`),
     ];
   } finally {
     await stage.end();
