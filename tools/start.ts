@@ -7,9 +7,7 @@ import { once } from 'node:events';
 import { join } from 'node:path';
 import { bundledNode } from '../bin/runtime.js';
 import { exitCodes } from '../src/base/core/index.ts';
-import { wrapped } from '../src/cli/shell/report.ts';
-import { rerunCommand } from '../src/cli/shell/rerun.ts';
-import { summaryInWords } from '../src/cli/validate/validate-words.ts';
+import { rerunCommand, summaryInWords, wrapped } from '../src/cli/index.ts';
 import { root } from './modules.ts';
 
 const SEARCH = ['simulate', 'examples/voucher/program.mjs', '--quick', '--seeds', '1'];

@@ -1,9 +1,7 @@
 /** Which columns count as numberings, on a real server. Each case is a table that was filled since the fork, with one transaction for each row. */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { Random } from '../../src/base/core/index.ts';
-import { ColumnSurvey, confirmNumbered } from '../../src/production/recover/postgres/numbers/numbered-columns.ts';
-import { Session } from '../../src/production/recover/postgres/session.ts';
-import { type Table, tablesOf } from '../../src/production/recover/postgres/tables.ts';
+import { ColumnSurvey, confirmNumbered, Session, type Table, tablesOf } from '../../src/production/recover/testing.ts';
 import { parsePostgresAddresses } from '../../src/production/watch/index.ts';
 import { PostgresServer } from '../../tools/drills/table/postgres-servers.ts';
 import { missingFor } from '../../tools/drills/table/programs.ts';

@@ -2,7 +2,7 @@
 import { hash } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
-import { SAME_ENTITY } from '../../src/production/recover/postgres/reapply/skip-causes.ts';
+import { SAME_ENTITY } from '../../src/production/recover/testing.ts';
 import { missingFor } from '../../tools/drills/table/programs.ts';
 import { ENTITY_CASES } from '../support/entity-cases.ts';
 import { connect, splitPostgres } from '../support/split-postgres.ts';

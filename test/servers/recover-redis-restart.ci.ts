@@ -2,7 +2,7 @@
 import { execSync } from 'node:child_process';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
-import { run } from '../../src/cli/shell/main.ts';
+import { run } from '../../src/cli/index.ts';
 import { recordingIo, runInProcess } from '../../src/cli/testing.ts';
 import { FENCE_REPLICAS } from '../../src/production/watch/index.ts';
 import { type RedisServer, redisProgram, SENTINEL_PASSWORD } from '../../tools/drills/table/redis-servers.ts';
