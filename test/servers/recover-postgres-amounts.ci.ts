@@ -114,12 +114,11 @@ describe.skipIf(missingFor('postgres').length > 0)('amounts and numberings (need
       CREATE TABLE public.${name} PARTITION OF public.all_${name} DEFAULT`;
     await session.rows(isPartition ? partitioned : `CREATE TABLE public.${name} ${columns}`);
     await session.rows(rows.map((row) => `BEGIN; INSERT INTO public.${name} VALUES (${row.join()}); COMMIT;`).join(''));
-    await session.rows('BEGIN');
     const table = [...(await tablesOf(session)).values()].find((other) => other.name === name) as Table;
     const survey = new ColumnSurvey(table);
     for (const [writer, row] of rows.entries())
       survey.add({ kind: 'inserted', row: row.map(String), winnerRow: null, collidesWith: null, updates: 0, winnerUpdates: null }, writer);
-    const numbered = await confirmNumbered(session, table, survey, hasOnlyInserts).finally(() => session.rows('COMMIT'));
+    const numbered = await confirmNumbered(session, table, survey, hasOnlyInserts);
     await session.rows(`DROP TABLE public.${name}`);
     return numbered.some((column) => column.name === 'value');
   }

@@ -56,7 +56,10 @@ async function readAges(loser: Session, table: Table, { name, isInRange }: Suspe
   const ages = new NumberList(Int32Array);
   const value = `t.${quoted(name)}`;
   const query = `SELECT max(age(t.xmin)) FROM ${sourceOf(table)} t WHERE ${isInRange} GROUP BY ${value} ORDER BY ${value}`;
+  // A cursor needs a transaction, and that of the comparison has ended.
+  await loser.rows('BEGIN ISOLATION LEVEL READ COMMITTED READ ONLY');
   for await (const rows of loser.batches(query)) for (const [age] of rows) ages.push(Number(age));
+  await loser.rows('ROLLBACK');
   return ages.view;
 }
 
