@@ -20,7 +20,7 @@ import { isNumber } from './effects/values.ts';
 import { hasOverlappingJobs } from './excuses/overlapping-jobs.ts';
 import { onlyRecordsRefusal } from './excuses/refusal-records.ts';
 import { isExcusedRepetition } from './excuses/repetition.ts';
-import { futilePollOf, repeatsAuthorizationCode, showsContention } from './excuses/server-errors.ts';
+import { futilePollOf, mayPassOnDuplicateKey, repeatsAuthorizationCode, showsContention } from './excuses/server-errors.ts';
 import { type ExcuseId, Excuses, onlyQueueState } from './excuses/table.ts';
 import { withUnusualAnswersRefused } from './excuses/unusual-answers.ts';
 import { labelOf, labelOfExperiment } from './finding.ts';
@@ -421,11 +421,15 @@ export class Judge {
     const trial = this.#trial;
     const { schedule } = trial.experiment;
     if ((schedule.kind === 'overlap' && schedule.leadMs > 0) || deadlockIn(trial.outcome) !== undefined) return null;
-    for (const answer of trial.outcome.answers.filter((each) => each.status === 500 || futilePollOf(trial, each))) {
+    for (const answer of trial.outcome.answers) {
+      const isServerError = answer.status === 500 || futilePollOf(trial, answer) !== undefined;
+      if (!isServerError && !mayPassOnDuplicateKey(trial, answer)) continue;
       const complete: Trial[] = [];
       for (const order of orders.filter((each) => isComplete(each, trial))) complete.push(yield* this.#run(order));
       if (complete.some((order) => answerOf(order, answer.id)?.status === answer.status)) continue;
-      if (!((yield* this.#doubtsServerError(answer, complete)) && this.#excuses.allows('server-error')))
+      if (!isServerError && !complete.every((order) => answerOf(order, answer.id)?.ok)) continue;
+      const isDoubtful = !isServerError || (yield* this.#doubtsServerError(answer, complete));
+      if (!(isDoubtful && this.#excuses.allows('server-error')))
         return { kind: 'error', failure: { kind: 'server-error', id: answer.id }, trial, order: complete[0] ?? match };
     }
     return null;

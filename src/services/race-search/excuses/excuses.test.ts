@@ -441,6 +441,16 @@ it.each([
   expect(judge(differing(does(sale), actual, { twice: does(sale, sale) }))).toEqual(verdict);
 });
 
+it.each([
+  ['goes to review if the call succeeds in every serial order', 503, [200, 200], ['server-error']],
+  ['is a refusal if a serial order refuses the call too', 503, [200, 409], []],
+  ['is a refusal if its status is below 500', 409, [200, 200], []],
+])('a failure after a duplicate key, other than status 500, %s', (_, status, statuses, verdict) => {
+  const actual = { effects: [sale, step({ collision: 'a duplicate key' })], statuses: [200, status] };
+  const twice = { effects: statuses.filter((each) => each === 200).map(() => sale), statuses };
+  expect(judge(differing(does(sale), actual, { twice }))).toEqual(verdict);
+});
+
 it.each<[string, Effect[], string]>([
   ['a row in a table of its own', [insert('misses', { card: 1 })], 'refusal-record'],
   ['its status', [note(409)], 'refusal-record'],

@@ -17,6 +17,10 @@ export function showsContention({ experiment, outcome }: Trial, { id, durationMs
   return outcome.steps.some((step) => CONTENTION.test(step.errorCode ?? '') || (isSimulatedSqlite(step) && step.isInTransaction));
 }
 
+/** A status such as 503 may ask the client to try again, or may be how the service passes on any error of its database. */
+export const mayPassOnDuplicateKey = ({ outcome }: Trial, { status }: Answer): boolean =>
+  (status ?? 0) > 500 && outcome.steps.some(({ collision }) => collision === 'a duplicate key');
+
 const authorizationCodeOf = ({ requests }: Answer): string | undefined =>
   requests.map((text) => (/[?&\n]state=/.test(text) ? /[?&\n]code=([^&\s]+)/.exec(text)?.[1] : undefined)).find(Boolean);
 
