@@ -29,6 +29,8 @@ export interface SavedRecording {
   readonly operations: readonly string[];
   /** Null for the project's tests, which are not replayed. */
   readonly replays: boolean | null;
+  /** Why the recording has ended early, such as a failed command of `--run`. */
+  readonly problem: string | null;
   /** The command of the search. Null if the user has to put the file in its place first. */
   readonly next: string | null;
 }
@@ -91,13 +93,18 @@ function findLostNames(job: RecordJob, saved: Recording): readonly string[] {
 }
 
 /** Says what has become of the file's former content, and what to do next. Returns the exit code. */
-export function concludeRecording(job: RecordJob, saved: Recording, operations: readonly string[], replays: boolean | null): number {
+export function concludeRecording(
+  job: RecordJob,
+  saved: Recording,
+  { operations, replays, problem }: Pick<SavedRecording, 'operations' | 'replays' | 'problem'>,
+): number {
   const { target, io } = job;
   const [shown, next] = [relative('.', job.path), nextCheckOf(job)];
   job.onSaved?.({
     recording: target.path,
     operations: operations.map((name) => job.redact(name)),
     replays,
+    problem: problem && job.redact(problem),
     next: target.path === shown ? next : null,
   });
   if (target.backupPath !== undefined) {

@@ -118,7 +118,7 @@ function reportSaved(job: RecordJob, saved: Recording, names: readonly string[],
 async function replayAndReport(
   job: RecordJob,
   replays: Replays,
-  { addition, recorded: { notTested }, saved }: Provisional,
+  { addition, recorded: { notTested, problem }, saved }: Provisional,
 ): Promise<number> {
   const trial = await tryCredentials(job, replays, addition);
   const final =
@@ -126,7 +126,7 @@ async function replayAndReport(
   const { entries } = job.fill(final);
   const names = programOf(job, entries).operations.map(({ name }) => name);
   reportSaved(job, final, names, addition, trial);
-  return concludeRecording(job, final, names, await replays.confirm(entries));
+  return concludeRecording(job, final, { operations: names, replays: await replays.confirm(entries), problem });
 }
 
 function portsOf(job: RecordJob): Parameters<typeof recordRequests>[1]['ports'] {

@@ -4,7 +4,7 @@ import { errorField, failureOf } from '../shell/failure.ts';
 import type { Io } from '../shell/verb.ts';
 import type { SavedRecording } from './job.ts';
 
-const NOTHING_SAVED = { recording: null, operations: [], replays: null, next: null };
+const NOTHING_SAVED = { recording: null, operations: [], replays: null, problem: null, next: null };
 
 /**
  * Runs `record`, and prints its result or its error as one document. The lines that it prints meanwhile go to standard error, because

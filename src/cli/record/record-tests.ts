@@ -64,7 +64,11 @@ export async function recordTests(job: RecordJob): Promise<number> {
   print(job, `Of ${counted(requestCount, 'request')}, ${writingCount} succeeded and changed data.`);
   const names = saved.entries.flatMap(({ name }) => name ?? []);
   print(job, `Saved ${counted(operations.length, 'operation')} in ${target.path}: ${names.join(', ')}.`);
-  return concludeRecording(job, saved, names, null);
+  return concludeRecording(job, saved, {
+    operations: names,
+    replays: null,
+    problem: failure === '' ? null : 'the test command has failed',
+  });
 }
 
 /** Tests that serve no request themselves may be clients of BASE_URL. `recordAsClient` resolves with null if they are not. */
