@@ -145,7 +145,7 @@ describe.skipIf(redisProgram === null)('restarts after a recovery of Redis (need
   });
 
   it('a Sentinel that knows only the loser is a split brain for watch, and an obstacle that the printed command removes', async () => {
-    const { loser, winner, fork, recover } = await redisPair();
+    const { stage, loser, winner, fork, recover } = await redisPair();
     await fork();
     const sentinels = [await winner.startSentinel(), await loser.startSentinel()];
     const addresses = sentinels.map((sentinel) => `redis-sentinel://:${SENTINEL_PASSWORD}@${nodeOf(sentinel)}/shop`).join(' ');
@@ -156,6 +156,9 @@ describe.skipIf(redisProgram === null)('restarts after a recovery of Redis (need
     execSync(/`(redis-cli .*)`/.exec((await recover(addresses)).out)?.[1] as string, {
       env: { ...process.env, REDISCLI_AUTH: SENTINEL_PASSWORD },
     });
+    // The winner's role is stored before the loser follows it, or a stop during the sync would leave two replicas in the files.
+    expect((await recover(`${addresses} --apply --hosts ${hostsWith(stage, loser, ['false'])}`)).err).toContain('the command `replace`');
+    expect(String(await readFiles(winner))).not.toMatch(/^replicaof/m);
     const { code, out, err } = await recover(`${addresses} --apply`);
     expect(code, out + err).toBe(0);
     await restart(winner, loser, ...sentinels);

@@ -74,6 +74,9 @@ async function readConfiguration(server: Server, info: Fields): Promise<Configur
   // These two checks need no command line. A relative path with options can be exactly as long as the absolute path.
   if (!['6379', ...findDirectives(text, '(?:tls-)?port')].includes(info.tcp_port ?? ''))
     return { doubt: 'its port is not in its configuration file, which other servers may share' };
+  // Behind a tunnel, the process id may belong to another server of this machine.
+  if (![info.tcp_port, ...findDirectives(text, 'tls-port')].includes(String(server.address.port)))
+    return { doubt: 'it is reached through another port than its own' };
   if (await hasReplicaOption(server, info, text)) return { doubt: 'it seems to have --replicaof on its command line' };
   return hasPlainCommandLine(local, info) ? { text } : { doubt: 'its command line may have options, such as --replicaof or --user' };
 }

@@ -127,6 +127,8 @@ async function resynchronise(context: StepContext, resync: Resync): Promise<void
   const { server, winner, isHead, followers, hasCopy, sentinels } = resync;
   // A follower may have the winner's history already, but only by way of its old primary.
   if (isHead && (await follows(server, winner)) === true) return;
+  // Otherwise the files of both servers could name each other as the primary.
+  if (!(await hasStoredRole(winner))) await persistRole(context, winner, resync.roles);
   const info = await server.info();
   const isUnderWay = info.role !== 'master' && context.recall(`resync of ${server.node}`) === true;
   if (isHead) await context.verifySaved();
