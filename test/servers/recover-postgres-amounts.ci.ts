@@ -107,17 +107,25 @@ describe.skipIf(missingFor('postgres').length > 0)('amounts and numberings (need
     await stage.end();
   });
 
-  async function isNumbered(rows: readonly Row[], { hasOnlyInserts = true, isPartition = false, type = 'int' } = {}) {
+  async function isNumbered(rows: readonly Row[], { hasOnlyInserts = true, isPartition = false, type = 'int', savepoints = 1 } = {}) {
     const name = `case${++tables}`;
     const columns = `(value ${type}, shop int, till int)`;
     const partitioned = `CREATE TABLE public.all_${name} ${columns} PARTITION BY LIST (shop);
       CREATE TABLE public.${name} PARTITION OF public.all_${name} DEFAULT`;
     await session.rows(isPartition ? partitioned : `CREATE TABLE public.${name} ${columns}`);
-    await session.rows(rows.map((row) => `BEGIN; INSERT INTO public.${name} VALUES (${row.join()}); COMMIT;`).join(''));
+    const insertOf = (row: Row) => `SAVEPOINT part; INSERT INTO public.${name} VALUES (${row.join()}); RELEASE part;`;
+    await session.rows(
+      rows
+        .map((row, i) => `${i % savepoints === 0 ? 'BEGIN;' : ''}${insertOf(row)}${(i + 1) % savepoints === 0 ? 'COMMIT;' : ''}`)
+        .join(''),
+    );
     const table = [...(await tablesOf(session)).values()].find((other) => other.name === name) as Table;
     const survey = new ColumnSurvey(table);
-    for (const [writer, row] of rows.entries())
-      survey.add({ kind: 'inserted', row: row.map(String), winnerRow: null, collidesWith: null, updates: 0, winnerUpdates: null }, writer);
+    for (const [i, row] of rows.entries())
+      survey.add(
+        { kind: 'inserted', row: row.map(String), winnerRow: null, collidesWith: null, updates: 0, winnerUpdates: null },
+        Math.floor(i / savepoints),
+      );
     const numbered = await confirmNumbered(session, table, survey, hasOnlyInserts);
     await session.rows(`DROP TABLE public.${name}`);
     return numbered.some((column) => column.name === 'value');
@@ -131,6 +139,13 @@ describe.skipIf(missingFor('postgres').length > 0)('amounts and numberings (need
 
   it.for(NUMBERINGS)('a column with %s counts as a numbering', async ([name, draw]) => {
     expect(await isNumbered(draw(new Random(1, name)))).toBe(true);
+  });
+
+  it('numbers from a pool count as a numbering if only the savepoints of one transaction repeat them', async () => {
+    const random = new Random(1);
+    const pool = Array.from({ length: 400 }, (_, i) => ({ value: i + 1, rank: random.below(1e9) })).sort((a, b) => a.rank - b.rank);
+    const rows = pool.flatMap(({ value }) => [0, 1].map((): Row => [value, 0, random.below(1000)]));
+    expect(await isNumbered(rows, { savepoints: 2 })).toBe(true);
   });
 
   it('sparse amounts are no numbering, although the highest ones are consecutive by chance', async () => {

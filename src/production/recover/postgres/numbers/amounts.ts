@@ -34,6 +34,8 @@ export interface Suspect {
   readonly isInRange: string;
   /** The scopes within which some new values follow a predecessor. */
   readonly scopes: readonly Scope[];
+  /** At least this many transactions have written the new values. */
+  readonly fewestWriters: number;
 }
 
 /** `ages` has the age of each value's first row, in the order of the values. Equal ages count as ordered. */
@@ -82,6 +84,11 @@ async function countWithin(loser: Session, table: Table, { name, isInRange }: Su
   return { distinct: Number(distinct), repeats: Number(repeats), neighbours: Number(neighbours) };
 }
 
+/** Each savepoint has an id of its own, so the rows of one transaction would count as repeats. */
+async function mayHaveSavepoints(loser: Session, table: Table, { isInRange, fewestWriters }: Suspect): Promise<boolean> {
+  return Number(await loser.value(`SELECT count(DISTINCT age(t.xmin)) FROM ${sourceOf(table)} t WHERE ${isInRange}`)) > fewestWriters;
+}
+
 const excessOf = ({ neighbours, repeats }: Counts): number => neighbours - MOST_NEIGHBOURS_PER_REPEAT * repeats;
 
 /** The loser must only have inserted into the table: an update hides when a row got its number, and a deletion hides a predecessor. */
@@ -90,6 +97,7 @@ export async function areAmounts(loser: Session, table: Table, suspect: Suspect)
   if (!table.columns.some((column) => column.name === name && NUMBER_TYPE.test(column.type))) return false;
   const inTable = await countWithin(loser, table, suspect, { name, length: 0 });
   if (inTable.distinct < FEWEST_AMOUNTS || inTable.repeats < FEWEST_REPEATS || excessOf(inTable) > 0) return false;
+  if (await mayHaveSavepoints(loser, table, suspect)) return false;
   if (hasOrder(await readAges(loser, table, suspect))) return false;
   for (const scope of scopes) {
     const counts = await countWithin(loser, table, suspect, scope);

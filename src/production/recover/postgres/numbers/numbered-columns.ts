@@ -106,6 +106,12 @@ export class ColumnSurvey {
     }
   }
 
+  /** At least this many transactions have written a number into the column. */
+  fewestWritersOf(name: string): number {
+    const rows = this.#series.get(this.#table.columns.findIndex((column) => column.name === name))?.rows ?? 0;
+    return this.#writers.size - (this.changedRows - rows);
+  }
+
   /** Every column whose new values have numbers, with some of its new rows. */
   *sampled(): Generator<readonly [NumberedColumn, readonly Row[]]> {
     for (const [column, series] of this.#series) {
@@ -167,7 +173,8 @@ export async function confirmNumbered(
     const scopes = isConfirmed && !mayBeAmounts ? [] : await findScopes(loser, table, name, samples);
     if (!isConfirmed && scopes.length === 0) continue;
     const isInRange = `(${isInRangeSql(table, column)} OR t.${quoted(name)} BETWEEN -${high} AND -${low})`;
-    if (mayBeAmounts && (await areAmounts(loser, table, { name, isInRange, scopes }))) continue;
+    const suspect = { name, isInRange, scopes, fewestWriters: survey.fewestWritersOf(name) };
+    if (mayBeAmounts && (await areAmounts(loser, table, suspect))) continue;
     numbered.push(isConfirmed ? column : { ...column, scopes });
   }
   return numbered;
