@@ -51,6 +51,6 @@ it('a wrong option gets a document', async () => {
 it('a definition that ends the thread of the command gets a document', async () => {
   expect(await documentOf(writeProject({ 'program.mjs': 'process.exit(0);' }), ['simulate', './program.mjs'])).toEqual({
     code: 3,
-    document: { error: { code: 'LC_NO_VERDICT', message: expect.stringContaining('process.exit') } },
+    document: { error: { code: 'LC_NO_VERDICT', message: expect.stringMatching(/^the command ended .*process.exit/) } },
   });
 });

@@ -49,11 +49,12 @@ function additionOf(job: RecordJob, { names }: LiveLog, { entries, queueConsumer
 function saveProvisionally(
   job: RecordJob,
   { entries, credentials }: Addition,
-  { notTested }: RecordedSession,
+  { notTested, problem }: RecordedSession,
   announced: Set<string>,
   isFinal: boolean,
 ): Recording {
   const saved = saveRecording(job, { entries: withholdCredentials(entries, credentials), notTested }, isFinal);
+  job.onSaved?.({ recording: job.target.path, operations: [], replays: false, problem: problem && job.redact(problem), next: null });
   const labels = [...credentials.keys()].filter((label) => !announced.has(label));
   if (labels.length > 0) print(job, describeWithheld(labels));
   for (const label of labels) announced.add(label);

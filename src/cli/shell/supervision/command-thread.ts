@@ -165,13 +165,18 @@ export class CommandThread {
     }, LEFTOVER_MS).unref();
   }
 
+  #printErrorDocument(text: string, exit: number): void {
+    if (!this.#owesDocument || this.#isOver || this.#report !== null) return;
+    this.#owesDocument = false;
+    const [, code = exit === exitCodes.interrupted ? 'LC_INTERRUPTED' : 'LC_NO_VERDICT', message = text] =
+      /^(LC_\w+): (.*)/s.exec(text) ?? [];
+    this.#terminal.out(JSON.stringify(errorField({ code, message }), null, 2));
+  }
+
   #fail(text: string | null, code: number): void {
     this.#hasFailed = true;
     if (text !== null) this.#terminal.err(text);
-    if (this.#owesDocument && !this.#isOver && this.#report === null) {
-      const failure = { code: code === exitCodes.interrupted ? 'LC_INTERRUPTED' : 'LC_NO_VERDICT', message: text ?? 'interrupted' };
-      this.#terminal.out(JSON.stringify(errorField(failure), null, 2));
-    }
+    this.#printErrorDocument(text ?? 'interrupted', code);
     this.#end(code);
     void this.#worker.terminate();
   }
