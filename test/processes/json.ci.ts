@@ -1,5 +1,8 @@
 /** With `--json`, standard output is one document, however `record`, `check` or `simulate` ends. */
+import { chmodSync } from 'node:fs';
+import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
+import { commandIn } from '../../src/cli/testing.ts';
 import { whyNoFence } from '../../src/services/real-runner/index.ts';
 import { lightcone } from '../support/command-line.ts';
 import { writeProject } from './projects.ts';
@@ -13,6 +16,15 @@ const BROKEN = {
 async function documentOf(folder: string, words: readonly string[]) {
   const { code, out } = await lightcone(folder, [...words, '--json']);
   return { code, document: JSON.parse(out) };
+}
+
+/** Starts the command, and waits until its standard error has the text. */
+async function startUntil(text: string, folder: string, line: string) {
+  const command = commandIn(folder).started(`${line} --json`);
+  let printed = '';
+  command.child.stderr?.on('data', (piece) => (printed += piece));
+  await expect.poll(() => printed).toContain(text);
+  return command;
 }
 
 describe.skipIf(whyNoFence() !== null)('on real processes (needs the fence)', () => {
@@ -39,6 +51,35 @@ describe.skipIf(whyNoFence() !== null)('on real processes (needs the fence)', ()
       },
     });
   });
+
+  it('`record` names the saved file if its replay is interrupted', async () => {
+    // Only the recorded call gets an answer, so the replay waits.
+    const stub = '() => ++calls === 1 ? new Response() : new Promise(() => {})';
+    const handler =
+      "(request, response) => request.method === 'POST' ? fetch('http://bank.example').then(() => response.end()) : response.end()";
+    const folder = writeProject({
+      'server.cjs': `require('node:http').createServer(${handler}).listen(process.env.PORT);`,
+      'use.sh': 'curl -s -d n=1 $BASE_URL/buy',
+      'program.mjs': `let calls = 0; export default { entry: './server.cjs', hosts: { 'http://bank.example': ${stub} } };`,
+    });
+    chmodSync(join(folder, 'use.sh'), 0o755);
+    const { child, ended } = await startUntil('Saved 1 operation', folder, 'record ./program.mjs --run ./use.sh');
+    child.kill('SIGINT');
+    const { code, out } = await ended;
+    expect([code, JSON.parse(out)]).toMatchObject([
+      130,
+      { error: { code: 'LC_INTERRUPTED' }, recording: 'program.recording.har', replays: false, next: null },
+    ]);
+  });
+});
+
+it.each(['SIGTERM', 'SIGHUP', 'SIGINT'] as const)('a command that %s ends before it has a result gets a document', async (signal) => {
+  const folder = writeProject({ 'program.mjs': "(await import('node:fs')).writeSync(2, 'loading'); for (;;);" });
+  const { child, ended } = await startUntil('loading', folder, 'simulate ./program.mjs');
+  // The first Ctrl-C only asks the command to stop.
+  const timer = setInterval(() => child.kill(signal), 100);
+  const { out } = await ended.finally(() => clearInterval(timer));
+  expect([child.signalCode, JSON.parse(out)]).toEqual([signal, { error: { code: 'LC_INTERRUPTED', message: `ended by ${signal}` } }]);
 });
 
 it('a wrong option gets a document', async () => {

@@ -20,9 +20,9 @@ const LEFTOVER_MS = 1000;
  * Ends the process by a signal. `process.exit` would wait for a thread, which may be blocked for ever (by opening a pipe
  * without a writer).
  */
-function endNow(): void {
-  process.removeAllListeners('SIGINT');
-  process.kill(process.pid, 'SIGINT');
+function endNow(signal: NodeJS.Signals): void {
+  process.removeAllListeners(signal);
+  process.kill(process.pid, signal);
 }
 
 /** Reads standard input in the main thread. A blocking read in the other thread could not be interrupted. */
@@ -67,7 +67,7 @@ export class CommandThread {
   readonly #readsInput: boolean;
   readonly #interruption = new Interruption({
     onFirst: () => this.#askToStop(),
-    onSecond: () => (this.#report === null && !this.#isOver ? endNow() : this.#abandon(null, exitCodes.interrupted)),
+    onSecond: () => (this.#report === null && !this.#isOver ? this.#endBy('SIGINT') : this.#abandon(null, exitCodes.interrupted)),
     onSilence: () => this.#abandon(...this.#watch.describeSilence()),
   });
   readonly #watch = watchRuns({
@@ -91,6 +91,7 @@ export class CommandThread {
     this.#readsInput = args.some((word) => word === '-' || word === '--history=-') || (name === 'plan' && args[1] === 'init');
     this.#interruptingSignals = services.has(name) ? ['SIGINT', 'SIGTERM'] : ['SIGINT'];
     for (const signal of this.#interruptingSignals) process.on(signal, this.#interruption.interrupt);
+    if (this.#owesDocument) for (const signal of ENDING_SIGNALS) process.once(signal, this.#onSignalWithJson);
     // The files are written even if the reader of the output has gone.
     process.once('exit', () => this.#deliverReport());
     const workerData: WorkerStart = { ...start, flag: this.#flag };
@@ -136,6 +137,16 @@ export class CommandThread {
   }
 
   readonly #onEndingSignal = (signal: NodeJS.Signals): void => this.#abandon(`ended by ${signal}`, exitCodes.interrupted);
+
+  /** A pending report has its own listener. */
+  readonly #onSignalWithJson = (signal: NodeJS.Signals): void => {
+    if (process.listenerCount(signal) === 0) this.#endBy(signal);
+  };
+
+  #endBy(signal: NodeJS.Signals): void {
+    this.#printErrorDocument(`ended by ${signal}`, exitCodes.interrupted);
+    endNow(signal);
+  }
 
   #keepReport(report: PendingReport | null): void {
     // The listeners stay while one report replaces another, so that no signal falls between them.
@@ -186,7 +197,7 @@ export class CommandThread {
     if (this.#isOver) return;
     this.#fail(text, code);
     // Native code that loops, such as a query of SQLite, cannot be terminated. A slow reader still gets the whole report.
-    const timer = setTimeout(() => process.stdout.write('', endNow), GRACE_MS).unref();
+    const timer = setTimeout(() => process.stdout.write('', () => endNow('SIGINT')), GRACE_MS).unref();
     void this.exited.then(() => clearTimeout(timer));
   }
 }
