@@ -1,7 +1,10 @@
 /** After `lightcone recover`, every Redis server and Sentinel starts from its own configuration, in the right role. */
 import { execSync } from 'node:child_process';
+import { once } from 'node:events';
 import { readFileSync, writeFileSync } from 'node:fs';
-import { describe, expect, it } from 'vitest';
+import { type AddressInfo, connect, createServer } from 'node:net';
+import { pipeline } from 'node:stream';
+import { describe, expect, it, onTestFinished } from 'vitest';
 import { run } from '../../src/cli/index.ts';
 import { recordingIo, runInProcess } from '../../src/cli/testing.ts';
 import { FENCE_REPLICAS } from '../../src/production/watch/index.ts';
@@ -83,6 +86,19 @@ describe.skipIf(redisProgram === null)('restarts after a recovery of Redis (need
     const addresses = `redis://127.0.0.2:${loser.port} redis://${nodeOf(winner)}`;
     const { err } = await runInProcess(`recover ${addresses} --apply --keep ${nodeOf(winner)} --folder ${stage.path('recovery')}`);
     expect(err).toMatch(/nothing was changed.*can be read only on its own Linux machine.*--manual-roles/);
+  });
+
+  it('a server behind a tunnel is an obstacle, because its process id may be that of another machine', async () => {
+    const { stage, loser, winner, fork } = await redisPair();
+    await fork();
+    const tunnel = createServer((client) => pipeline(client, connect(loser.port, '127.0.0.1'), client, () => {})).listen(0, '127.0.0.1');
+    onTestFinished(() => void tunnel.close());
+    await once(tunnel, 'listening');
+    const addresses = `redis://127.0.0.1:${(tunnel.address() as AddressInfo).port} redis://${nodeOf(winner)}`;
+    const before = await readFiles(loser, winner);
+    const { err } = await runInProcess(`recover ${addresses} --apply --keep ${nodeOf(winner)} --folder ${stage.path('recovery')}`);
+    expect(err).toMatch(/nothing was changed.*through another port than its own.*--manual-roles/);
+    expect(await readFiles(loser, winner)).toEqual(before);
   });
 
   it('a role that is lost from a file during the recovery is stored again at the end', async () => {
