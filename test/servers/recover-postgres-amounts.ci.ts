@@ -90,6 +90,17 @@ const NUMBERINGS: readonly (readonly [name: string, draw: Draw])[] = [
   ['150 rows, which are too few to tell', rowsOf((_, random) => 1 + random.below(150), 150)],
 ];
 
+/** The numberings of 20 companies that no column shows. */
+const perHiddenCompany = (first: number): Draw => {
+  return (random) => perGroup(20, 1, () => first)(random).map(([value]) => [value, random.below(3), random.below(10)]);
+};
+
+function quantity(_: number, random: Random) {
+  let value = 1;
+  while (random.chance(600_000)) value++;
+  return value;
+}
+
 describe.skipIf(missingFor('postgres').length > 0)('amounts and numberings (needs PostgreSQL)', () => {
   let stage: Stage;
   let session: Session;
@@ -107,7 +118,11 @@ describe.skipIf(missingFor('postgres').length > 0)('amounts and numberings (need
     await stage.end();
   });
 
-  async function isNumbered(rows: readonly Row[], { hasOnlyInserts = true, isPartition = false, type = 'int', savepoints = 1 } = {}) {
+  /** The first `older` rows were there before the fork. */
+  async function isNumbered(
+    rows: readonly Row[],
+    { hasOnlyInserts = true, isPartition = false, type = 'int', savepoints = 1, older = 0 } = {},
+  ) {
     const name = `case${++tables}`;
     const columns = `(value ${type}, shop int, till int)`;
     const partitioned = `CREATE TABLE public.all_${name} ${columns} PARTITION BY LIST (shop);
@@ -121,7 +136,7 @@ describe.skipIf(missingFor('postgres').length > 0)('amounts and numberings (need
     );
     const table = [...(await tablesOf(session)).values()].find((other) => other.name === name) as Table;
     const survey = new ColumnSurvey(table);
-    for (const [i, row] of rows.entries())
+    for (const [i, row] of rows.slice(older).entries())
       survey.add(
         { kind: 'inserted', row: row.map(String), winnerRow: null, collidesWith: null, updates: 0, winnerUpdates: null },
         Math.floor(i / savepoints),
@@ -139,6 +154,27 @@ describe.skipIf(missingFor('postgres').length > 0)('amounts and numberings (need
 
   it.for(NUMBERINGS)('a column with %s counts as a numbering', async ([name, draw]) => {
     expect(await isNumbered(draw(new Random(1, name)))).toBe(true);
+  });
+
+  it.for([
+    { first: 1, older: 0, type: 'int' },
+    { first: 1, older: 400, type: 'int' },
+    { first: 1001, older: 590, type: 'int' },
+    { first: 1, older: 400, type: 'text' },
+  ])('numberings from $first whose scope is no column count as such: $type, $older older rows', async ({ first, ...options }) => {
+    const rows = perHiddenCompany(first)(new Random(1));
+    expect(await isNumbered(rows, options)).toBe(true);
+    const random = new Random(2);
+    const kept = rows.filter((_, i) => i >= options.older || random.below(20) > 0);
+    expect(await isNumbered(kept, { ...options, older: options.older - rows.length + kept.length }), 'after deletions').toBe(true);
+  });
+
+  it.for([
+    ['quantities', quantity],
+    ['prices', (_: number, random: Random) => 1 + random.below(40)],
+    ['rising prices', (i: number, random: Random) => 1 + random.below(i < 1200 ? 40 : 100)],
+  ] as const)('%s in a table with older rows are no numbering', async ([name, valueAt]) => {
+    expect(await isNumbered(rowsOf(valueAt, 1500)(new Random(1, name)), { older: 1200 })).toBe(false);
   });
 
   it('numbers from a pool count as a numbering if only the savepoints of one transaction repeat them', async () => {

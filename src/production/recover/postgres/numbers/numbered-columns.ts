@@ -2,11 +2,13 @@
  * Finds columns that number their rows without a unique index, such as an invoice number from `max() + 1`. No constraint notices
  * that the winner has given out the same value, so a reapply looks for it. A column counts if a sequence fills it, or if the loser's
  * new values are nearly consecutive and no older row has them, in the whole table or within a scope, unless they prove to be amounts.
+ * A scope that no column shows is recognised by the counts of the numbers.
  */
 import type { Row, Session } from '../session.ts';
 import { literal, quoted } from '../sql-text.ts';
 import { sourceOf, type Table } from '../tables.ts';
 import { areAmounts, FEWEST_AMOUNTS } from './amounts.ts';
+import { hasHiddenScopes, type NewNumbers } from './hidden-scopes.ts';
 import { findScopes, SCOPE_LENGTH, type Scope } from './scopes.ts';
 import { isForeignKey, type RowChange, type TableShape } from './table-identifiers.ts';
 import { isTimeType, LONGEST_SERIAL, serialOf } from './tokens.ts';
@@ -28,6 +30,7 @@ interface Series {
   /** The greatest common divisor of the differences. */
   step: bigint;
   rows: number;
+  sum: bigint;
   /** The rows with the highest numbers, which the fewest other scopes have reached. */
   samples: { readonly number: bigint; readonly row: Row }[];
 }
@@ -42,16 +45,18 @@ const SAMPLES = 8;
 
 const gcd = (a: bigint, b: bigint): bigint => (b === 0n ? a : gcd(b, a % b));
 
-/** A condition on the row `t`. */
-export function isInRangeSql({ columns }: TableShape, { name, prefix, low, high }: NumberedColumn): string {
+/** The last number of the column in the row `t`, or null if its value has another prefix. */
+function numberSql({ columns }: TableShape, { name, prefix }: NumberedColumn): string {
   const value = `t.${quoted(name)}`;
-  const range = `BETWEEN ${BigInt(low)} AND ${BigInt(high)}`;
-  if (prefix === '' && /^(smallint|integer|bigint)$/.test(columns.find((column) => column.name === name)?.type ?? ''))
-    return `${value} ${range}`;
+  if (prefix === '' && /^(smallint|integer|bigint)$/.test(columns.find((column) => column.name === name)?.type ?? '')) return value;
   const text = `(${value}::text COLLATE "C")`;
   return `CASE WHEN starts_with(${text}, ${literal(prefix)}) AND length(${text}) <= ${4 * LONGEST_SERIAL}
-    THEN substring(${text} FROM '([0-9]+)[^0-9]*$')::numeric ${range} END`;
+    THEN substring(${text} FROM '([0-9]+)[^0-9]*$')::numeric END`;
 }
+
+/** A condition on the row `t`. */
+export const isInRangeSql = (table: TableShape, column: NumberedColumn): string =>
+  `${numberSql(table, column)} BETWEEN ${BigInt(column.low)} AND ${BigInt(column.high)}`;
 
 /** A unique index says within which rows a number is unique, unless the index is partial or includes a time. */
 function isGuarded({ unique, columns }: TableShape, name: string, hasSequence: boolean): boolean {
@@ -91,7 +96,7 @@ export class ColumnSurvey {
       if (row === null || value === null || serial === null) continue;
       if (kind !== 'inserted' && (winnerRow === null || serialOf(winnerRow[column] ?? null) !== null)) continue;
       const { prefix, number } = serial;
-      const series: Series = known ?? { prefix, low: number, high: number, step: 0n, rows: 0, samples: [] };
+      const series: Series = known ?? { prefix, low: number, high: number, step: 0n, rows: 0, sum: 0n, samples: [] };
       if (number > (series.samples[SAMPLES - 1]?.number ?? 0n)) {
         const sample = { number, row: row.map((text) => text?.slice(0, SCOPE_LENGTH) ?? null) };
         series.samples = [...series.samples, sample].sort((a, b) => Number(b.number - a.number)).slice(0, SAMPLES);
@@ -101,6 +106,7 @@ export class ColumnSurvey {
       if (number < series.low) series.low = number;
       if (number > series.high) series.high = number;
       series.rows++;
+      series.sum += number;
       this.#series.set(column, series);
       this.#writers.add(writer);
     }
@@ -113,14 +119,12 @@ export class ColumnSurvey {
   }
 
   /** Every column whose new values have numbers, with some of its new rows. */
-  *sampled(): Generator<readonly [NumberedColumn, readonly Row[]]> {
-    for (const [column, series] of this.#series) {
+  *sampled(): Generator<readonly [NumberedColumn, readonly Row[], NewNumbers]> {
+    for (const [index, series] of this.#series) {
       if (series === null) continue;
-      const { prefix, low, high, samples } = series;
-      yield [
-        { name: this.#table.columns[column]?.name ?? '', prefix, low: String(low), high: String(high) },
-        samples.map(({ row }) => row),
-      ];
+      const { prefix, low, high, rows, sum, samples } = series;
+      const column = { name: this.#table.columns[index]?.name ?? '', prefix, low: String(low), high: String(high) };
+      yield [column, samples.map(({ row }) => row), { sql: numberSql(this.#table, column), high, rows, sum }];
     }
   }
 
@@ -166,12 +170,15 @@ export async function confirmNumbered(
   // A numbering may continue that of another partition, which the table's own rows do not show.
   const showsHistory = hasOnlyInserts && table.root === table.oid && survey.changedRows >= FEWEST_AMOUNTS;
   const numbered: NumberedColumn[] = [];
-  for (const [column, samples] of survey.sampled()) {
+  for (const [column, samples, added] of survey.sampled()) {
     const { name, low, high } = column;
     const isConfirmed = confirmed.some((other) => other.name === name);
     const mayBeAmounts = showsHistory && !table.sequences.some((sequence) => sequence.column === name);
     const scopes = isConfirmed && !mayBeAmounts ? [] : await findScopes(loser, table, name, samples);
-    if (!isConfirmed && scopes.length === 0) continue;
+    if (!isConfirmed && scopes.length === 0) {
+      if (await hasHiddenScopes(loser, table, added)) numbered.push(column);
+      continue;
+    }
     const isInRange = `(${isInRangeSql(table, column)} OR t.${quoted(name)} BETWEEN -${high} AND -${low})`;
     const suspect = { name, isInRange, scopes, fewestWriters: survey.fewestWritersOf(name) };
     if (mayBeAmounts && (await areAmounts(loser, table, suspect))) continue;
