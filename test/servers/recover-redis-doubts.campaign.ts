@@ -68,31 +68,29 @@ describe.skipIf(redisProgram === null)('doubts of recover on Redis (needs redis-
     expect((await recover('--apply')).err).toMatch(/nothing was changed.*may run PSYNC/);
   });
 
-  it('a missing configuration file, or one that cannot be rewritten, needs --manual-roles', async () => {
+  it('a missing configuration file needs --manual-roles', async () => {
     const { stage, loser, winner, own, fork, recover } = await redisPair();
     await fork();
     const settings = [`port ${loser.port}`, 'bind 127.0.0.1', `dir ${stage.path(loser.name)}`, 'repl-diskless-sync no'];
-    const restart = async (...args: string[]) => {
-      await loser.kill();
-      await stage.start(loser.name, redisProgram as string, args);
-      await stage.until('the loser answers', async () => (await loser.call('PING')) === 'PONG');
-    };
-    await restart(...settings.flatMap((setting) => `--${setting}`.split(' ')));
+    await loser.kill();
+    await stage.start(
+      loser.name,
+      redisProgram as string,
+      settings.flatMap((setting) => `--${setting}`.split(' ')),
+    );
+    await stage.until('the loser answers', async () => (await loser.call('PING')) === 'PONG');
     expect((await recover('--apply --same-cluster')).err).toMatch(/nothing was changed.*no configuration file.*--manual-roles/);
-    // A rewrite creates a temporary file with a longer name, which fails here even for root.
-    await restart(stage.write('r'.repeat(255), settings.join('\n')));
-    expect((await recover('--apply --same-cluster')).err).toContain('cannot rewrite its configuration file');
     expect(await own.set('unfenced', 1)).toBe('OK');
     const result = await recover('--apply --same-cluster --manual-roles');
     expect(result.code, result.err).toBe(0);
     expect(unwrapped(result)).toContain(`before 127.0.0.1:${winner.port} restarts, remove every replicaof`);
   });
 
-  it('recover refuses if its user may not run CONFIG REWRITE', async () => {
+  it('recover needs no right to CONFIG REWRITE', async () => {
     const { own, fork, recover } = await redisPair();
     await fork();
     await own.acl('SETUSER', 'default', '-config|rewrite');
-    expect((await recover('--apply')).err).toMatch(/nothing was changed.*CONFIG REWRITE.*--manual-roles/);
+    expect(await recover('--apply')).toMatchObject({ code: 0, out: expect.not.stringContaining('Warning') });
   });
 
   it('a Sentinel that names the loser fails over, also if it is not the first, and rewrites no file of a server', async () => {
@@ -107,16 +105,17 @@ describe.skipIf(redisProgram === null)('doubts of recover on Redis (needs redis-
     const { code, out, err } = await recover(`${addresses.join(' ')} --apply --manual-roles`);
     expect(code, out + err).toBe(0);
     expect(await dissenter.call('SENTINEL GET-MASTER-ADDR-BY-NAME shop')).toEqual(['127.0.0.1', `${winner.port}`]);
-    for (const { name } of [loser, winner]) expect(readFileSync(stage.path(`${name}.conf`), 'utf8')).not.toContain('CONFIG REWRITE');
+    for (const { name } of [loser, winner])
+      expect(readFileSync(stage.path(`${name}.conf`), 'utf8')).not.toMatch(/CONFIG REWRITE|# was:|# Added/);
   });
 
-  it('the plan says that a rewrite stores passwords, and --manual-roles leaves the files alone', async () => {
+  it('the plan says that an edit stores the password, and --manual-roles leaves the files alone', async () => {
     const { loser, own, fork, recover } = await redisPair('user copier on >secret +@all');
     await fork();
     await own.config('SET', 'masteruser', 'copier', 'masterauth', 'secret');
     const file = (await loser.info()).config_file as string;
     const before = readFileSync(file, 'utf8');
-    expect(unwrapped(await recover(''))).toContain(`${file}; its passwords will stay there`);
+    expect(unwrapped(await recover(''))).toContain(`${file}, and its masterauth in plain text`);
     expect(unwrapped(await recover('--apply --manual-roles'))).toMatch(
       /Recovered.*Warning: before .* with its current masteruser and masterauth/,
     );

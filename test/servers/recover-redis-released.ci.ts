@@ -110,7 +110,7 @@ describe.skipIf(redisProgram === null)('a Redis recovery of release 034662f3 (ne
 });
 
 describe.skipIf(redisProgram === null)('a Redis recovery of release 46d25837 (needs redis-server)', { timeout: 120_000 }, () => {
-  it('resumes without a rewrite if its files are in doubt by the current rule, and prints the edits', async () => {
+  it('resumes without an edit if its files are in doubt by the current rule, and prints the edits', async () => {
     const { stage, loser, winner, folder, own, other, fork, recover } = await redisPair(`include ${stageOfTest().write('more.conf', '')}`);
     await fork();
     await Promise.all([own.set('lost', 1), other.set('kept', 1)]);
@@ -123,7 +123,7 @@ describe.skipIf(redisProgram === null)('a Redis recovery of release 46d25837 (ne
     expect(out).toContain('Resuming the recovery');
     for (const server of [loser, winner]) {
       expect(out).toContain(`Warning: before ${nodeOf(server)} restarts`);
-      expect(readFileSync(stage.path(`${server.name}.conf`), 'utf8')).not.toContain('CONFIG REWRITE');
+      expect(readFileSync(stage.path(`${server.name}.conf`), 'utf8')).not.toMatch(/CONFIG REWRITE|# was:|# Added/);
     }
     expect(await own.mget('lost', 'kept')).toEqual([null, '1']);
   });

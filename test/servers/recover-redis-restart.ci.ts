@@ -1,7 +1,7 @@
 /** After `lightcone recover`, every Redis server and Sentinel starts from its own configuration, in the right role. */
 import { execSync } from 'node:child_process';
 import { once } from 'node:events';
-import { readFileSync, writeFileSync } from 'node:fs';
+import { appendFileSync, chmodSync, readFileSync, renameSync, symlinkSync, writeFileSync } from 'node:fs';
 import { type AddressInfo, connect, createServer } from 'node:net';
 import { pipeline } from 'node:stream';
 import { describe, expect, it, onTestFinished } from 'vitest';
@@ -37,8 +37,25 @@ function makePrintedEdits(out: string) {
   }
 }
 
+/** Interrupts a recovery while the loser, whose role is stored, waits for its snapshot. */
+async function interruptedDuringResync() {
+  const pair = await redisPair('min-replicas-max-lag 7');
+  const { stage, loser, winner } = pair;
+  await pair.fork();
+  await winner.call('CONFIG SET repl-diskless-sync yes');
+  await winner.call('CONFIG SET repl-diskless-sync-delay 3600');
+  const io = recordingIo();
+  const options = ['--apply', '--keep', nodeOf(winner), '--folder', stage.path('lightcone-recovery')];
+  const interrupted = run(['recover', `redis://${nodeOf(loser)}`, `redis://${nodeOf(winner)}`, ...options], io);
+  await stage.until('the file has the role', async () => /^replicaof/m.test(String(await readFiles(loser))));
+  io.interrupt();
+  expect(await interrupted, io.errText()).toBe(130);
+  await winner.call('CONFIG SET repl-diskless-sync-delay 0');
+  return pair;
+}
+
 describe.skipIf(redisProgram === null)('restarts after a recovery of Redis (needs redis-server)', { timeout: 120_000 }, () => {
-  it('with an included file, no file is rewritten, and the printed edits store the roles', async () => {
+  it('with an included file, no file is edited, and the printed edits store the roles', async () => {
     const { loser, winner, fork, recover } = await redisPair(`include ${stageOfTest().write('users.conf', DEFAULT_USER)}`);
     await fork();
     const before = await readFiles(loser, winner);
@@ -52,7 +69,6 @@ describe.skipIf(redisProgram === null)('restarts after a recovery of Redis (need
     expect([(await winner.info()).role, (await loser.info()).master_port]).toEqual(['master', `${winner.port}`]);
   });
 
-  // Since Redis 7.2, no command tells this user from the built-in user, and a rewritten file would keep the server from starting.
   it.each(['yes', 'no'])('with --user default on its command line and set-proc-title %s, a loser keeps its file', async (title) => {
     const { loser, winner, fork, recover } = await redisPair(`set-proc-title ${title}`);
     await fork();
@@ -114,26 +130,72 @@ describe.skipIf(redisProgram === null)('restarts after a recovery of Redis (need
     expect([(await winner.info()).role, (await loser.info()).master_port]).toEqual(['master', `${winner.port}`]);
   });
 
-  it('a recovery that is resumed with --manual-roles says how to remove the fence that it has stored', async () => {
-    const { stage, loser, winner, fork, recover } = await redisPair('min-replicas-max-lag 7');
+  it('only the roles and the login change in the files, also beside a quoted key pattern and an edit that waits for a restart', async () => {
+    const password = `it's "ü" \\ 1`;
+    const { loser, winner, own, other, fork, recover } = await redisPair(`user app on >secret "~tenant:o'brien:*" +@all`);
     await fork();
-    // The first attempt stops after it has stored the new role together with the fence.
-    await winner.call('CONFIG SET repl-diskless-sync yes');
-    await winner.call('CONFIG SET repl-diskless-sync-delay 3600');
-    const io = recordingIo();
-    const options = ['--apply', '--keep', nodeOf(winner), '--folder', stage.path('lightcone-recovery')];
-    const interrupted = run(['recover', `redis://${nodeOf(loser)}`, `redis://${nodeOf(winner)}`, ...options], io);
-    await stage.until('the file has the fence', async () => String(await readFiles(loser)).includes(`to-write ${FENCE_REPLICAS}`));
-    io.interrupt();
-    expect(await interrupted, io.errText()).toBe(130);
-    await winner.call('CONFIG SET repl-diskless-sync-delay 0');
-    const { code, out, err } = await recover('--apply --manual-roles');
+    await other.acl('SETUSER', 'copier', 'on', `>${password}`, '+@all');
+    await own.config('SET', 'masteruser', 'copier', 'masterauth', password);
+    appendFileSync(await pathOf(winner), '\nmaxmemory 2gb');
+    const [ofLoser, ofWinner = ''] = await readFiles(loser, winner);
+    const { code, out, err } = await recover('--apply');
+    expect(code, out + err).toBe(0);
+    const added = [
+      'masteruser "copier"',
+      String.raw`masterauth "it\x27s\x20\x22\xc3\xbc\x22\x20\x5c\x201"`,
+      `replicaof 127.0.0.1 ${winner.port}`,
+    ];
+    expect(await readFiles(loser, winner)).toEqual([
+      [ofLoser, '# Added by lightcone recover', ...added, ''].join('\n'),
+      ofWinner.replace('replicaof', '# was:   '),
+    ]);
+    await restart(loser);
+    await loser.isLinked();
+    await restart(winner);
+    expect((await winner.info()).role).toBe('master');
+  });
+
+  it.each([
+    ['read-only', (path: string) => chmodSync(path, 0o444)],
+    [
+      'a symbolic link',
+      (path: string) => {
+        renameSync(path, `${path}.target`);
+        symlinkSync(`${path}.target`, path);
+      },
+    ],
+  ])('a file that is %s is an obstacle', async (_kind, change) => {
+    const { loser, fork, recover } = await redisPair();
+    await fork();
+    change(await pathOf(loser));
+    expect((await recover('--apply')).err).toMatch(/nothing was changed.*is read-only, a symbolic link.*--manual-roles/);
+  });
+
+  it.each(['', ' --manual-roles'])('the fence that an earlier release has stored is removed by a resumed --apply%s', async (flag) => {
+    const { loser, recover, folder } = await interruptedDuringResync();
+    await loser.call('CONFIG REWRITE');
+    const fact = { at: new Date().toISOString(), type: 'fact', key: `rewrote the file of ${nodeOf(loser)}`, value: true };
+    appendFileSync(`${folder}/journal.jsonl`, `${JSON.stringify(fact)}\n`);
+    expect(String(await readFiles(loser))).toContain(`to-write ${FENCE_REPLICAS}`);
+    const { code, out, err } = await recover(`--apply${flag}`);
     expect(code, out + err).toBe(0);
     makePrintedEdits(out);
     await restart(loser);
     await loser.call('REPLICAOF NO ONE');
     expect(await loser.call('SET after-a-later-failover 1')).toBe('OK');
     expect(await loser.call('CONFIG GET min-replicas-max-lag')).toEqual(['min-replicas-max-lag', '7']);
+  });
+
+  it('after a restart of the winner during the resync, --same-cluster finishes the recovery', async () => {
+    const { loser, winner, recover } = await interruptedDuringResync();
+    await winner.call('SET kept 1');
+    await winner.call('SAVE');
+    await restart(winner);
+    expect((await recover('--apply')).err).toMatch(/has restarted during the recovery: check that it still has its data.*--same-cluster/);
+    const { code, out, err } = await recover('--apply --same-cluster');
+    expect(code, out + err).toBe(0);
+    expect(await loser.call('EXISTS kept')).toBe(1);
+    expect(await loser.call('CONFIG GET min-replicas-to-write')).toEqual(['min-replicas-to-write', '0']);
   });
 
   it('a configuration file that two servers share is an obstacle', async () => {
@@ -147,7 +209,7 @@ describe.skipIf(redisProgram === null)('restarts after a recovery of Redis (need
     expect((await recover('--apply')).err).toMatch(/nothing was changed.*may share its configuration file/);
   });
 
-  it('a winner that has always been the primary keeps its file, and a rewritten loser starts', async () => {
+  it('a winner that has always been the primary keeps its file, and an edited loser starts', async () => {
     const { loser: primary, winner: promoted, stage, fork } = await redisPair('set-proc-title no');
     await fork();
     const before = await readFiles(primary);

@@ -214,7 +214,7 @@ export const recoverVerb: Verb = {
     {
       name: 'manual-roles',
       kind: 'flag',
-      summary: 'Redis: rewrite no configuration file, and print the lines that you must change',
+      summary: 'Redis: edit no configuration file, and print the lines that you must change',
     },
     { name: 'same-cluster', kind: 'flag', summary: 'Redis: the servers were one cluster, although a restart has erased the signs of it' },
     {

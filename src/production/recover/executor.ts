@@ -36,8 +36,10 @@ export const undoOf = ({ undo }: Step): string => (typeof undo === 'string' ? un
 
 async function checkSituation(cluster: RecoverableCluster, { journal }: RecoveryFolder): Promise<void> {
   const saved = journal.since('plan').flatMap((record) => (record.type === 'saved' ? [record.saved.node] : []));
-  const change = cluster.changeSince(journal.plan as RecoveryPlan, await cluster.look(), saved);
-  if (change !== null) throw refusal(`the situation has changed since the plan: ${change}; correct that, or use --replan or --undo`);
+  const isIrreversible = journal.since('plan').some((record) => record.type === 'begin' && record.undo === 'irreversible');
+  const change = cluster.changeSince(journal.plan as RecoveryPlan, await cluster.look(), saved, isIrreversible);
+  const flags = isIrreversible ? '--replan' : '--replan or --undo';
+  if (change !== null) throw refusal(`the situation has changed since the plan: ${change}; correct that, or use ${flags}`);
 }
 
 async function runStep(cluster: RecoverableCluster, step: Step, folder: RecoveryFolder, surroundings: Surroundings): Promise<void> {

@@ -185,8 +185,11 @@ export interface RecoverableCluster {
   steps(plan: RecoveryPlan): readonly Step[];
   /** Takes a lock at the servers that ends with this process. Throws LC_RECOVERY if another recovery has it. */
   lock(plan: RecoveryPlan): Promise<void>;
-  /** What makes the plan unsafe by now, or null. It is asked before each step and after a save. `saved` are the losers saved so far. */
-  changeSince(plan: RecoveryPlan, graph: ReplicationGraph, saved: readonly string[]): string | null;
+  /**
+   * What makes the plan unsafe by now, or null. It is asked before each step and after a save. `saved` are the losers saved so far, and
+   * `isIrreversible` says that the plan can no longer be undone.
+   */
+  changeSince(plan: RecoveryPlan, graph: ReplicationGraph, saved: readonly string[], isIrreversible: boolean): string | null;
   prevention(plan: RecoveryPlan, recall: StepContext['recall']): Prevention;
   close(): Promise<void>;
 }

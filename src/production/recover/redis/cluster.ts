@@ -12,7 +12,7 @@ import {
 import { primaryWithStandbys } from '../audited-plans.ts';
 import type { ClusterOptions } from '../clusters.ts';
 import { changeAmongPrimaries, losersOf, type RecoveryPlan, serversIn, winnerOf } from '../plan.ts';
-import { type Evidence, evidenceIn, refusal, type Side, sidesOf } from '../situation.ts';
+import { type Evidence, evidenceIn, historyOf, refusal, type Side, sidesOf } from '../situation.ts';
 import { type Assessment, type Prevention, type RecoverableCluster, ServerError, type Step, type StepContext } from '../step.ts';
 import { fenceStep, replicasNeeded } from './fence.ts';
 import { lockAt } from './lock.ts';
@@ -138,7 +138,19 @@ class RedisCluster implements RecoverableCluster {
       throw refusal(`${plan.keep} is fenced by a recovery that keeps another side: resume that one, or take it back with --undo`);
   }
 
-  readonly changeSince = changeAmongPrimaries;
+  /**
+   * A winner that has restarted may have lost its data. Once a loser follows it, there is neither an undo nor a split brain for a new plan,
+   * so a person may confirm the winner. The losers have been saved by then.
+   */
+  changeSince(plan: RecoveryPlan, graph: ReplicationGraph, saved: readonly string[], isIrreversible: boolean): string | null {
+    const winner = graph.servers.filter(isAnswering).find(({ node }) => node === plan.keep);
+    if (!isIrreversible || winner === undefined || historyOf(winner) === winnerOf(plan).history)
+      return changeAmongPrimaries(plan, graph, saved);
+    if (!this.#options.isSameCluster)
+      throw refusal(`${plan.keep} has restarted during the recovery: check that it still has its data, and add --same-cluster to finish`);
+    const sides = plan.sides.map((side) => (side.node === plan.keep ? { ...side, history: historyOf(winner), position: 0 } : side));
+    return changeAmongPrimaries({ ...plan, sides }, graph, saved);
+  }
 
   /** The planner has no model of Redis. Its rules for a primary that waits for standbys apply to `WAIT`. */
   prevention(plan: RecoveryPlan, recall: StepContext['recall']): Prevention {

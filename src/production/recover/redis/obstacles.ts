@@ -3,7 +3,7 @@ import { listed } from '../../watch/index.ts';
 import { movedBy, type Side } from '../situation.ts';
 import type { Assessment } from '../step.ts';
 import { findIncompatibilities, findReplicationPort } from './compatibility.ts';
-import { findRewriteRisk, hasStoredRole } from './config-file.ts';
+import { findEditRisk, hasStoredRole } from './config-file.ts';
 import { cannotReadMinReplicas } from './fence.ts';
 import { isInBacklog } from './replication-link.ts';
 import { lacksPasswordFor } from './resync.ts';
@@ -95,14 +95,16 @@ class Findings {
   /** For a server whose role changes, or is not known to be stored. */
   async #roleObstacles(server: Server, winner: Server): Promise<readonly string[]> {
     const { roles, sentinels } = this.#survey;
-    const risk = roles === 'operator' ? MANUAL_ROLES_GIVEN : await findRewriteRisk(server);
+    const risk = roles === 'operator' ? MANUAL_ROLES_GIVEN : await findEditRisk(server);
     if (risk === null) {
       const file = `${server.address.host} ${(await server.info()).config_file}`;
       if (this.#files.filter((other) => other === file).length > 1)
         return [`${server.node} may share its configuration file: ${STORE_ROLES_YOURSELF}`];
-      const hasPassword = (await server.setting('requirepass')) || (await server.setting('masterauth'));
-      const passwords = hasPassword ? '; its passwords will stay there in plain text, and the file may become readable by all' : '';
-      this.notes.add(`if ${winner.node} is kept, ${server.node} rewrites ${(await server.info()).config_file}${passwords}`);
+      const hasPassword = server !== winner && Boolean(await server.setting('masterauth'));
+      const password = hasPassword ? ', and its masterauth in plain text unless the file has it' : '';
+      this.notes.add(
+        `if ${winner.node} is kept, the role of ${server.node} is written into ${(await server.info()).config_file}${password}`,
+      );
       return [];
     }
     const primary = server === winner ? null : `${winner.address.host} ${await findReplicationPort(server, winner)}`;

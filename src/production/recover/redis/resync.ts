@@ -5,9 +5,9 @@ import { refusal } from '../situation.ts';
 import { type Pending, Redo, ServerError, type Step, type StepContext } from '../step.ts';
 import { commandText } from '../step-context.ts';
 import { findReplicationPort } from './compatibility.ts';
-import { hasStoredRole } from './config-file.ts';
+import { hasStoredRole, storeRole } from './config-file.ts';
 import { unfence } from './fence.ts';
-import { isRewriteSafe, persistRole, type RoleSource, rewriteFile } from './roles.ts';
+import { persistRole, type RoleSource } from './roles.ts';
 import { checkFollowers, checkSaved, type Point, pointOf } from './saved-point.ts';
 import { restorePriority, type Sentinels } from './sentinels.ts';
 import { type Fields, Server } from './server.ts';
@@ -142,7 +142,6 @@ async function resynchronise(context: StepContext, resync: Resync): Promise<void
     });
   }
   context.remember(`resync of ${server.node}`, true);
-  const mayRewrite = resync.roles !== 'operator' && (await isRewriteSafe(server));
   const before = await winner.info();
   if (context.hasHostCommand(server.node, 'replace') && info.master_port !== NO_PORT) await context.runHostCommand(server.node, 'replace');
   else {
@@ -152,8 +151,8 @@ async function resynchronise(context: StepContext, resync: Resync): Promise<void
     const isReplica = async (): Promise<true | string> => (await server.info()).master_port === port || 'it does not name the winner yet';
     await server.asAdministrator(context, [['REPLICAOF', ip, port]], isReplica);
   }
-  // A restart during the sync must not bring back an open primary. The file is rewritten again without the fence.
-  if (mayRewrite) await rewriteFile(context, server);
+  // A restart during the sync must not bring back an open primary. A failure is reported when the server is reopened.
+  if (resync.roles !== 'operator') await storeRole(server);
   await awaitFullSync(context, resync, before);
 }
 
