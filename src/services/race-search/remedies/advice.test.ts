@@ -112,3 +112,20 @@ it('advice quotes a statement that its table does not identify', () => {
   for (const text of [...lockRemedies(diagnosis).map(({ advice }) => advice), suggestionFor(diagnosis, [])[1]])
     expect(text).toContain(READ);
 });
+
+it.each([
+  ['tasks WHERE id = 1', 'task_id = 1', true],
+  ['tasks WHERE id = 1 AND is_open = 1', 'task_id = 1', true],
+  ['app_categories WHERE id = 1', '"categoryId" = 1', true],
+  ['shelves WHERE shop = 1 AND row_no = 2', 'shop = 1 AND row_no = 2 AND place = 3', true],
+  ["users WHERE id = 'c81e728d'", "author = 'c81e728d'", true],
+  ['users WHERE id = 1', 'task_id = 1', false],
+  ['users WHERE id = 1', 'id = 1', false],
+  ['members WHERE user_id = 1 AND project_id = 1', 'task_id = 1', false],
+  ['members WHERE user_id = 1 AND project_id = 1', 'project_id = 1', false],
+])('a lock on %s protects the rows with %s: %s', (parent, condition, isOffered) => {
+  const steps = [`SELECT x FROM ${parent}`, `SELECT tag FROM tags WHERE ${condition}`, "INSERT INTO tags (tag) VALUES ('a')"];
+  const diagnosis = race('check-then-insert', ...steps.map((text) => sql(text)));
+  const kinds = lockRemedies({ ...diagnosis, first: diagnosis.party.path[1] }).map(({ kind }) => kind);
+  expect(kinds).toEqual([...(isOffered ? ['parent-lock'] : []), 'advisory-lock']);
+});

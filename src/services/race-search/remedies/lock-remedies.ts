@@ -5,9 +5,9 @@ import type { Section, ServiceStep, SqlServer } from '../../experiments/index.ts
 import { EMPTY_PATCH } from '../../experiments/index.ts';
 import { shapeOfSql } from '../../wire/index.ts';
 import type { Diagnosis, Party } from './diagnosis.ts';
+import { selectsParentOf } from './parent-rows.ts';
 import type { Candidate } from './remedy.ts';
 import {
-  filterValuesOf,
   inOneTransaction,
   isControl,
   isRead,
@@ -185,7 +185,7 @@ function parentLock(server: SqlServer, spans: readonly Span[]): Candidate | null
     step.rowCount === 1 &&
     step.reads.length === 1 &&
     !intersects(step.reads, own.from.reads) &&
-    filterValuesOf(step).some((value) => [own.from, own.to].flatMap(filterValuesOf).includes(value));
+    selectsParentOf(step, [own.from, own.to]);
   const parents = spans.map(({ path, from }) => path.slice(0, path.indexOf(from)).findLast(isParent));
   const [parent] = parents;
   if (parent === undefined || !parents.every((each) => each !== undefined && intersects(each.reads, parent.reads))) return null;
