@@ -82,6 +82,14 @@ it.each(['SIGTERM', 'SIGHUP', 'SIGINT'] as const)('a command that %s ends before
   expect([child.signalCode, JSON.parse(out)]).toEqual([signal, { error: { code: 'LC_INTERRUPTED', message: `ended by ${signal}` } }]);
 });
 
+it('what a definition prints goes to standard error', async () => {
+  const folder = writeProject({
+    'program.mjs': "console.log('loading'); await new Promise((resolve) => process.stdout.write('\\n', resolve));",
+  });
+  const { out, err } = await lightcone(folder, ['simulate', './program.mjs', '--json']);
+  expect([JSON.parse(out).error.code, err]).toEqual(['LC_USAGE', expect.stringContaining('loading')]);
+});
+
 it('a wrong option gets a document', async () => {
   expect(await documentOf(writeProject({}), ['simulate', 'raft', '--sedes', '1'])).toEqual({
     code: 2,

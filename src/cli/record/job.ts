@@ -29,7 +29,7 @@ export interface SavedRecording {
   readonly operations: readonly string[];
   /** Null for the project's tests, which are not replayed. */
   readonly replays: boolean | null;
-  /** Why the recording has ended early, such as a failed command of `--run`. */
+  /** Why the recording has ended early, such as a failed command of `--run`, or that it is not in its place. */
   readonly problem: string | null;
   /** The command of the search. Null if the user has to put the file in its place first. */
   readonly next: string | null;
@@ -100,11 +100,12 @@ export function concludeRecording(
 ): number {
   const { target, io } = job;
   const [shown, next] = [relative('.', job.path), nextCheckOf(job)];
+  const misplaced = target.path === shown ? null : `the recording is in ${target.path}, and ${shown} stays as it was`;
   job.onSaved?.({
     recording: target.path,
     operations: operations.map((name) => job.redact(name)),
     replays,
-    problem: problem && job.redact(problem),
+    problem: problem === null ? misplaced : job.redact(problem),
     next: target.path === shown ? next : null,
   });
   if (target.backupPath !== undefined) {

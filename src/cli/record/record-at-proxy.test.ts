@@ -6,7 +6,7 @@ import { exitCodes } from '../../base/core/index.ts';
 import type { recordRequests } from '../../services/real-runner/index.ts';
 import { type Entry, formatHar, RecordingFile, readHar } from '../../services/recording/index.ts';
 import { entryOf, requestOf } from '../../services/recording/testing.ts';
-import type { RecordJob } from './job.ts';
+import type { RecordJob, SavedRecording } from './job.ts';
 import { recordAtProxy } from './record-at-proxy.ts';
 
 const KEY = 'Zq7kW9xLm2RtVb4HnP5s';
@@ -26,6 +26,7 @@ async function record(path: string, entries: readonly Entry[], isFresh = false, 
     });
   };
   const lines: string[] = [];
+  const saves: SavedRecording[] = [];
   const target = new RecordingFile(path, { isFresh, client: undefined, takenNames: [], backupFolder: join(dirname(path), 'kept') });
   const args: Partial<RecordJob['args']> = { has: (name) => name === 'run', text: () => undefined, integer: () => undefined };
   const io: Partial<RecordJob['io']> = { out: (line) => void lines.push(line), signal: new AbortController().signal, reportWidth: 1000 };
@@ -43,8 +44,9 @@ async function record(path: string, entries: readonly Entry[], isFresh = false, 
     args: args as RecordJob['args'],
     io: io as RecordJob['io'],
     redact: (text) => text,
+    onSaved: (saved) => void saves.push(saved),
   };
-  return { exit: await recordAtProxy(job, null, recorder), out: lines.join('\n'), target, replayCount };
+  return { exit: await recordAtProxy(job, null, recorder), out: lines.join('\n'), target, replayCount, saved: saves.at(-1) };
 }
 
 it('a client whose requests were all left out is not run again as tests', async () => {
@@ -73,11 +75,12 @@ it('--fresh keeps each previous file out of git, and says that its names could n
 it('a recording that cannot be written goes to a private temporary file', async () => {
   const path = fileWith(post('/old'));
   mkdirSync(`${path}.tmp`);
-  const { exit, out, target } = await record(path, [post('/new')]);
+  const { exit, out, target, saved } = await record(path, [post('/new')]);
   onTestFinished(() => rmSync(dirname(target.path), { recursive: true }));
   expect([exit, statSync(target.path).mode & 0o777]).toEqual([exitCodes.environment, 0o600]);
   expect(readHar(target.path).entries.map(({ request }) => request.path)).toEqual(['/old', '/new']);
   expect(out).toContain(`Then move ${target.path} to ${path}.`);
+  expect(saved).toMatchObject({ problem: `the recording is in ${target.path}, and ${path} stays as it was`, next: null });
 });
 
 it.each([

@@ -21,6 +21,9 @@ function classify(error: unknown): Failure {
   if (error instanceof RangeError && /allocation failed|Invalid (typed )?array (buffer )?length/i.test(error.message))
     return { code: 'LC_MEMORY', message: `memory ran out (${errorKinds.LC_MEMORY.advice})`, exit: errorKinds.LC_MEMORY.exit };
   const message = error instanceof Error ? error.message : String(error);
+  // Database servers pass on the text of ENOSPC.
+  if (message.includes('No space left on device'))
+    return { code: 'LC_DISK_FULL', message: `${message}: free some space, also in TMPDIR`, exit: errorKinds.LC_DISK_FULL.exit };
   return { code: 'LC_BUG', message: `${message} (${errorKinds.LC_BUG.advice})`, exit: errorKinds.LC_BUG.exit };
 }
 

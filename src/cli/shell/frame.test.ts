@@ -121,6 +121,7 @@ describe('errors', () => {
       'LC_FILE: a.jsonl cannot be used: there is no such file or folder\n',
     ],
     [Object.assign(new Error('no'), { code: 'ENOSPC', syscall: 'write', path: 'b' }), 5, 'LC_DISK_FULL: no space is left to write b\n'],
+    [new Error('no file: No space left on device'), 5, 'LC_DISK_FULL: no file: No space left on device: free some space, also in TMPDIR\n'],
   ])('%s', async (error, code, err) => {
     expect(await ran(['ask'], failing(error))).toEqual({ code, out: '', err });
   });

@@ -65,6 +65,7 @@ export class CommandThread {
   readonly #flag = new SharedArrayBuffer(4);
   readonly #interruptingSignals: readonly string[];
   readonly #readsInput: boolean;
+  readonly #isJson: boolean;
   readonly #interruption = new Interruption({
     onFirst: () => this.#askToStop(),
     onSecond: () => (this.#report === null && !this.#isOver ? this.#endBy('SIGINT') : this.#abandon(null, exitCodes.interrupted)),
@@ -87,16 +88,20 @@ export class CommandThread {
     const { args } = start;
     const [name = ''] = args;
     this.#terminal = terminal;
-    this.#owesDocument = printsJsonErrors(args);
+    this.#isJson = printsJsonErrors(args);
+    this.#owesDocument = this.#isJson;
     this.#readsInput = args.some((word) => word === '-' || word === '--history=-') || (name === 'plan' && args[1] === 'init');
     this.#interruptingSignals = services.has(name) ? ['SIGINT', 'SIGTERM'] : ['SIGINT'];
     for (const signal of this.#interruptingSignals) process.on(signal, this.#interruption.interrupt);
-    if (this.#owesDocument) for (const signal of ENDING_SIGNALS) process.once(signal, this.#onSignalWithJson);
+    if (this.#isJson) for (const signal of ENDING_SIGNALS) process.once(signal, this.#onSignalWithJson);
     // The files are written even if the reader of the output has gone.
     process.once('exit', () => this.#deliverReport());
     const workerData: WorkerStart = { ...start, flag: this.#flag };
     // The time zone of simulated services is one of the environment.
-    this.#worker = new Worker(entry, { workerData, stdin: true, env: SHARE_ENV, resourceLimits: heapLimitsOf(name) });
+    const options = { workerData, stdin: true, stdout: this.#isJson, env: SHARE_ENV, resourceLimits: heapLimitsOf(name) } as const;
+    this.#worker = new Worker(entry, options);
+    // What a user's definition prints must not precede the document.
+    if (this.#isJson) this.#worker.stdout.pipe(process.stderr);
     this.#worker.on('message', (message: WorkerMessage) => this.#receive(message));
     // Messages may be on their way until the thread has exited, so its error waits for that.
     this.#worker.on('error', (error) => {
@@ -157,7 +162,7 @@ export class CommandThread {
 
   /** Returns the exit code of the report, or null if there is none. */
   #deliverReport(): number | null {
-    const code = this.#report && deliverReport(this.#report, this.#terminal);
+    const code = this.#report && deliverReport(this.#report, this.#terminal, this.#isJson);
     this.#report = null;
     return code;
   }

@@ -7,6 +7,7 @@
  */
 
 import { LightconeError } from '../../../base/core/index.ts';
+import { errorField } from '../failure.ts';
 import { appendSummary, printAnnotation } from '../github.ts';
 import { writeOutput } from '../output-file.ts';
 import type { Io, PendingReport } from '../verb.ts';
@@ -18,8 +19,14 @@ export function recordOutput(io: Io, show: (io: Io) => void): PendingReport['out
   return output;
 }
 
+/** Adds the field `error` at the start of a document. */
+function withError(document: string, error: LightconeError): string {
+  const opening = JSON.stringify(errorField(error), null, 2).replace(/\n}$/, ',');
+  return document.replace(/^{/, () => opening);
+}
+
 /** Returns the exit code. If one file cannot be written, the other outputs are still delivered. */
-export function deliverReport(report: PendingReport, io: Pick<Io, 'out' | 'err'>): number {
+export function deliverReport(report: PendingReport, io: Pick<Io, 'out' | 'err'>, isJson = false): number {
   const { output, files, annotations = [], summary, exit } = report;
   const errors: LightconeError[] = [];
   for (const { path, content } of files) {
@@ -31,7 +38,8 @@ export function deliverReport(report: PendingReport, io: Pick<Io, 'out' | 'err'>
   }
   if (summary !== undefined) appendSummary(io, summary);
   for (const annotation of annotations) printAnnotation(io, annotation);
-  for (const { stream, text } of output) io[stream](text);
+  const [first] = errors;
+  for (const { stream, text } of output) io[stream](isJson && stream === 'out' && first !== undefined ? withError(text, first) : text);
   for (const { code, message } of errors) io.err(`${code}: ${message}`);
-  return errors[0]?.exit ?? exit;
+  return first?.exit ?? exit;
 }
