@@ -40,6 +40,21 @@ await sql('UPDATE stock SET amount = amount - 1');`;
     expect(findings.map(({ name }) => name)).toEqual(['retry:buy:payments.example']);
   });
 
+  it.each([
+    ['', [expect.stringMatching(/^buy has answered but left its transaction open, with the locks of SELECT amount FROM stock FOR UPDATE/)]],
+    ["await new Promise((resolve) => setTimeout(resolve, 30)); await client.query('ROLLBACK');", []],
+  ])('a refusal passes only if it ends its transaction, which it may do after its answer: "%s"', async (ending, gaps) => {
+    const handler = `pool.options.idleTimeoutMillis = 4000;
+const client = await pool.connect();
+await client.query('BEGIN');
+const { rows: [{ amount }] } = await client.query('SELECT amount FROM stock FOR UPDATE');
+if (amount < 100) { response.writeHead(409).end(); ${ending} return client.release(); }
+await client.query('UPDATE stock SET amount = 0');
+await client.query('COMMIT');
+client.release();`;
+    expect(await search(shopWith(service(handler)), { quick: true })).toMatchObject({ findings: [], gaps });
+  });
+
   it('a server that takes one request at a time gives no pass, and late work is named', async () => {
     const late = "if (amount === 80) globalThis.timer ??= setInterval(() => sql('DELETE FROM stock WHERE id = 2'), 40);";
     const oneAtATime = `const turn = globalThis.queue; globalThis.queue = require('node:events').once(response, 'close'); await turn;\n${LOST_UPDATE}${late}`;

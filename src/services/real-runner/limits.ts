@@ -23,6 +23,9 @@ export function listed(items: Iterable<string>): string {
   return [...all.slice(0, MOST_NAMED), ...(all.length > MOST_NAMED ? [`and ${all.length - MOST_NAMED} more`] : [])].join(', ');
 }
 
+const describeLeak = (operation: string, text: string): string =>
+  `${operation} has answered but left its transaction open, with the locks of ${text}: commit or roll back on every path`;
+
 export interface ObservedRunner extends Runner {
   readonly servesInTurn: boolean;
   readonly observations: { readonly hasGotPage: boolean };
@@ -44,6 +47,7 @@ const NAME_SETS = [
   // The services of which a job was held, and those that began another job meanwhile.
   'heldWorkers',
   'overlappingWorkers',
+  'leakedTransactions',
   'sqliteGaps',
   'sqliteLimits',
   'reusedIds',
@@ -161,6 +165,7 @@ export class Limits {
       errors: this.#errors,
       names: {
         ...this.#seen,
+        leakedTransactions: new Set([...tap.leakedTransactions].map(([operation, text]) => describeLeak(operation, text))),
         sqliteGaps: fileReview.sqliteGaps,
         reusedIds: sqlite.doubts.reusedIds,
         cacheFolders: new Set([...deployment.fileStates.caches.keys()].map((path) => basename(dirname(shownPath(path))))),
@@ -180,7 +185,7 @@ export class Limits {
 
   get gaps(): readonly string[] {
     const sessions = [this.ofSession, ...this.ofOtherSessions];
-    const { sqliteGaps, overlappedPairs, heldPairs, unreadablePeers, succeeded } = joinNames(sessions);
+    const { leakedTransactions, sqliteGaps, overlappedPairs, heldPairs, unreadablePeers, succeeded } = joinNames(sessions);
     const neverHeld = [...overlappedPairs].filter((label) => !heldPairs.has(label));
     const uneven = [...succeeded].filter((name) => sessions.some(({ names }) => names.failed.has(name) && !names.succeeded.has(name)));
     const alone = findKeptApart(joinNames(sessions)).operations;
@@ -196,6 +201,7 @@ export class Limits {
             `${listed(alone)} never overlapped with another request, ${ONE_LOGIN}: record the same actions with a second login if you have not, and let the search finish`,
           ]
         : []),
+      ...[...leakedTransactions].slice(0, MOST_NAMED),
       ...[...sqliteGaps].slice(0, MOST_NAMED),
       ...[...unreadablePeers].map((peer) => `some traffic to ${peer} could not be read, and its connections were closed`),
       ...(uneven.length > 0 ? [`${listed(uneven)} succeeded on one worker and only failed on another: run with --parallel 1`] : []),

@@ -43,6 +43,16 @@ export interface TappedInstance {
   stop(): Promise<void>;
 }
 
+interface Transaction {
+  readonly begin?: StepContent;
+  readonly owner?: Owner | null;
+  /** The text of its first SQL statement that has locked or written rows. */
+  readonly lockingText?: string | undefined;
+}
+
+const locksRows = ({ sql, accesses }: StepContent): boolean =>
+  sql !== undefined && accesses.some(({ action, writes }) => writes || action === 'lock');
+
 /** A connection to a database, or one outside call. */
 export interface Link {
   readonly instance: TappedInstance;
@@ -59,7 +69,7 @@ export interface Link {
   /** The number of its requests and answers that are held. */
   holds: number;
   /** Absent outside a transaction. `begin` waits for the next statement, which shows whose the transaction is. */
-  transaction?: { readonly begin?: StepContent; readonly owner?: Owner | null } | undefined;
+  transaction?: Transaction | undefined;
 }
 
 export interface Asked {
@@ -88,6 +98,8 @@ export class Tap {
   readonly unreadable = new Set<string>();
   /** The services that have taken a job with a command that gives it to only one of several consumers. */
   readonly queueConsumers = new Set<string>();
+  /** The `idleTransactions` that have not ended in time. */
+  readonly leakedTransactions = new Map<string, string>();
   readonly links = new Set<Link>();
   /** Those that have sent a statement since `beginPhase`. */
   readonly #operations = new Set<string>();
@@ -130,6 +142,15 @@ export class Tap {
   /** The links whose peers are at work, or wait for a lock. */
   get awaitingLinks(): readonly Link[] {
     return [...this.links].filter(({ isAwaiting, isDelayed, holds }) => isDelayed || (isAwaiting && holds === 0));
+  }
+
+  /** By operation: the statement whose locks are still kept by a request that has been answered. */
+  get idleTransactions(): ReadonlyMap<string, string> {
+    const found = new Map<string, string>();
+    for (const { transaction: { owner, lockingText } = {}, instance, isAwaiting, holds } of this.links)
+      if (owner?.operation !== undefined && lockingText !== undefined && !instance.serving.has(owner) && !isAwaiting && holds === 0)
+        found.set(owner.operation, lockingText);
+    return found;
   }
 
   open(instance: TappedInstance, peer: string): Link {
@@ -229,7 +250,8 @@ export class Tap {
     }
     if (link.transaction?.begin !== undefined) this.#add(link, owner, link.transaction.begin, false);
     const opensWork = link.transaction?.owner === undefined;
-    link.transaction = content.isInTransaction ? { owner } : undefined;
+    const lockingText = link.transaction?.lockingText ?? (locksRows(content) ? content.text : undefined);
+    link.transaction = content.isInTransaction ? { owner, lockingText } : undefined;
     const effect = this.control.effectOn(this.#add(link, owner, { ...content, sentAt }, opensWork));
     if (effect === 'hold') await this.#hold(link, owner);
     if (effect === null && this.control.answerDelayMs > 0) await this.#delay(link);

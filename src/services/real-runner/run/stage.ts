@@ -192,8 +192,17 @@ export class RealStage implements Stage {
   async endCalls({ probes }: Experiment, groupEndMs: number): Promise<void> {
     this.groupEndMs = groupEndMs;
     if (probes.length > 0) await this.#session.waiting.rest();
+    await this.#noteLeakedTransactions();
     await this.#session.pause();
     this.#observations.hasGotPage ||= [...this.#callers.values()].some(({ hasGotPage }) => hasGotPage);
+  }
+
+  /** Serial runs leak such a transaction too, so no comparison shows it. Some frameworks commit just after their answer. */
+  async #noteLeakedTransactions(): Promise<void> {
+    const tap = this.#tap;
+    const findNew = (): (readonly [string, string])[] => [...tap.idleTransactions].filter(([name]) => !tap.leakedTransactions.has(name));
+    if (tap.patcher !== null || (await this.#session.waiting.until(() => findNew().length === 0, this.timing.longWaitMs))) return;
+    for (const [operation, text] of findNew()) tap.leakedTransactions.set(operation, text);
   }
 
   takeCrashes(): readonly Crash[] {
