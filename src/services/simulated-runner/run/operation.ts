@@ -65,16 +65,19 @@ function requestLine(input: string | URL | Request, init: RequestInit | undefine
   return `${(init?.method ?? method).toUpperCase()} ${url.split('?', 1)[0]}`;
 }
 
-let noted = false;
+let wrappers = 0;
 
-/** Once in a process, before the first operation. */
+/** Call it before the first operation. */
 export function noteRequests(): void {
-  if (noted) return;
-  noted = true;
-  const { fetch } = globalThis;
+  if (wrappers === 0) wrapFetch();
+}
+
+/** The simulator's `fetch` does not call the `fetch` that it replaces, so it needs a new wrapper. Only the latest wrapper takes notes. */
+export function wrapFetch(): void {
+  const [{ fetch }, number] = [globalThis, ++wrappers];
   globalThis.fetch = (given, init) => {
     const own = requests.getStore();
-    if (own === undefined) return fetch(given, init);
+    if (own === undefined || number !== wrappers) return fetch(given, init);
     const input = own.reroute === undefined || given instanceof Request ? given : own.reroute(String(given));
     const request = fetch(input, own.signal === null ? init : { signal: own.signal, ...init }).then((response) => {
       own.seen.push(response.status);

@@ -41,7 +41,7 @@ import { simulateClock } from '../runtime/time/clock.ts';
 import { inOwnTimeZone, placeTimeZone } from '../runtime/time/time-zone.ts';
 import { collectIfGrown } from './garbage.ts';
 import { checkNodeVersion } from './node-version/node-version.ts';
-import { noteRequests } from './operation.ts';
+import { wrapFetch } from './operation.ts';
 import { runPendingSetups } from './setup-run.ts';
 import { programSubject } from './subject.ts';
 
@@ -85,7 +85,7 @@ function install(): void {
   simulateHttpClients();
   simulateHttpServers();
   simulateHttp2();
-  noteRequests();
+  wrapFetch();
   confineCallbacks();
   simulateGlobals();
   simulateProcess();
