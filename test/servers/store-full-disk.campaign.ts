@@ -58,7 +58,8 @@ it.for([
   await etcdctl(server, 'defrag');
   await expect.poll(() => metric('disk_full'), PATIENT).toEqual(Array(nodes).fill(0));
   await store.put('after', 'yes');
-  expect(Math.max(...(await metric('disk_bytes')))).toBeLessThan(30e6);
+  // Released segments are deleted in the background.
+  await expect.poll(async () => Math.max(...(await metric('disk_bytes'))), PATIENT).toBeLessThan(30e6);
 
   await server.stop();
   await start();
