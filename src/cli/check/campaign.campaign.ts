@@ -1,4 +1,7 @@
-/** Campaigns on a service of one's own, as a user has them: what fails is made small, what dies loses nothing. */
+/**
+ * Campaigns on a service of one's own, as a user has them: what fails is made small, what dies loses nothing.
+ * A run of two seconds has a stale read only if its clients get the CPU during the partition, so this file needs idle cores.
+ */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:net';
