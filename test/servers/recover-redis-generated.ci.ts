@@ -180,6 +180,8 @@ async function runSeed(stage: Stage, seed: number, primary: RedisServer, replica
   const hasMigration = seed % 10 === 0;
   if (hasMigration) await (seed % 20 === 0 ? accounts.migrate(own, other) : accounts.migrate(other, own));
   await loser.call(`CONFIG SET min-replicas-to-write ${dice.below(2)}`);
+  // The operator has stored the settings, and the recovery must change none of them in the files.
+  for (const server of [winner, loser]) await server.call('CONFIG REWRITE');
   const settings = await settingsOf(loser);
   const ofLoser = await own.readAll();
   const [root, folder] = [stage.path(`seed-${seed}`), stage.path(`seed-${seed}/1`)];
