@@ -45,6 +45,7 @@ const anyStart = (random: Random) => 1 + random.below(500);
 const AMOUNTS: readonly (readonly [name: string, draw: Draw])[] = [
   ['amounts that fill their range', denseAmounts],
   ['deposits and withdrawals', rowsOf((_, random) => random.below(1001) - 500)],
+  ['amounts beside a row without any number', (random) => [...denseAmounts(random), [0, 0, 0]]],
   ['withdrawals', rowsOf((_, random) => -1 - random.below(1000))],
   ['amounts that most often occur twice', rowsOf((_, random) => 1 + random.below(330))],
 ];

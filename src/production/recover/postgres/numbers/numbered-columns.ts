@@ -75,7 +75,9 @@ export class ColumnSurvey {
   readonly #table: TableShape;
   /** By column. Null: no new value has a number. */
   readonly #series = new Map<number, Series | null>();
+  /** The transactions and the count of the rows that have a number in any column. */
   readonly #writers = new Set<number>();
+  #numberedRows = 0;
 
   constructor(table: TableShape) {
     this.#table = table;
@@ -90,6 +92,7 @@ export class ColumnSurvey {
 
   add({ kind, row, winnerRow }: RowChange, writer: number): void {
     this.changedRows++;
+    let hasNumber = false;
     for (const [column, known] of this.#series) {
       const value = row?.[column] ?? null;
       const serial = serialOf(value);
@@ -108,14 +111,17 @@ export class ColumnSurvey {
       series.rows++;
       series.sum += number;
       this.#series.set(column, series);
-      this.#writers.add(writer);
+      hasNumber = true;
     }
+    if (!hasNumber) return;
+    this.#writers.add(writer);
+    this.#numberedRows++;
   }
 
   /** At least this many transactions have written a number into the column. */
   fewestWritersOf(name: string): number {
     const rows = this.#series.get(this.#table.columns.findIndex((column) => column.name === name))?.rows ?? 0;
-    return this.#writers.size - (this.changedRows - rows);
+    return this.#writers.size - (this.#numberedRows - rows);
   }
 
   /** Every column whose new values have numbers, with some of its new rows. */
