@@ -50,6 +50,12 @@ async function settingsOf(server: RedisServer) {
   return { ...settings, users: await server.call('ACL USERS') };
 }
 
+/** The operator stores the settings, and a recovery must change none of them in the files. Returns those of the loser. */
+async function storeSettings(winner: RedisServer, loser: RedisServer) {
+  for (const server of [winner, loser]) await server.call('CONFIG REWRITE');
+  return await settingsOf(loser);
+}
+
 /** Takes a backup of the winner, restarts both servers, and checks their roles and the loser's settings. */
 async function checkServers(stage: Stage, winner: RedisServer, loser: RedisServer, settings: object) {
   expect(await settingsOf(loser)).toEqual(settings);
@@ -180,9 +186,7 @@ async function runSeed(stage: Stage, seed: number, primary: RedisServer, replica
   const hasMigration = seed % 10 === 0;
   if (hasMigration) await (seed % 20 === 0 ? accounts.migrate(own, other) : accounts.migrate(other, own));
   await loser.call(`CONFIG SET min-replicas-to-write ${dice.below(2)}`);
-  // The operator has stored the settings, and the recovery must change none of them in the files.
-  for (const server of [winner, loser]) await server.call('CONFIG REWRITE');
-  const settings = await settingsOf(loser);
+  const settings = await storeSettings(winner, loser);
   const ofLoser = await own.readAll();
   const [root, folder] = [stage.path(`seed-${seed}`), stage.path(`seed-${seed}/1`)];
   const recovery = runInProcess(
