@@ -13,7 +13,7 @@ import type { Fields, Server } from './server.ts';
 /** The position of `arg_start` among the fields after the program's name in /proc/PID/stat. `arg_end` follows it (proc(5)). */
 const ARG_START = 45;
 
-/** What a replica needs to reach its primary, and an operator may have set only with CONFIG SET. Valkey has further names. */
+/** The settings with which a replica connects to its primary. `pattern` includes Valkey's aliases. */
 const LINK_SETTINGS = [
   { name: 'masteruser', pattern: '(?:master|primary)user', usual: '' },
   { name: 'masterauth', pattern: '(?:master|primary)auth', usual: '' },

@@ -30,7 +30,7 @@ function namesColumn(child: Equality, parent: Equality): boolean {
   return stem.length >= SHORTEST_STEM && parent.table.includes(stem.slice(0, -1));
 }
 
-/** True if the conditions of `contested` give the read's `id`, or else all of its conditions. */
+/** Whether the racing statements filter by the `id` that `read` selects. Without an `id`, they must filter by every value that it uses. */
 export function selectsParentOf(read: ServiceStep, contested: readonly ServiceStep[]): boolean {
   const known = contested.flatMap(equalitiesOf);
   const isGiven = (parent: Equality): boolean =>

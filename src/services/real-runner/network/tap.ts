@@ -46,7 +46,7 @@ export interface TappedInstance {
 interface Transaction {
   readonly begin?: StepContent;
   readonly owner?: Owner | null;
-  /** The text of its first SQL statement that has locked or written rows. */
+  /** The text of the transaction's first SQL statement that has locked or written rows. */
   readonly lockingText?: string | undefined;
 }
 

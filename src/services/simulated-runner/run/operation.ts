@@ -67,7 +67,7 @@ function requestLine(input: string | URL | Request, init: RequestInit | undefine
 
 let wrappers = 0;
 
-/** Call it before the first operation. */
+/** Makes `fetch` note the statuses that operations get, unless it does so already. Call this before the first operation. */
 export function noteRequests(): void {
   if (wrappers === 0) wrapFetch();
 }

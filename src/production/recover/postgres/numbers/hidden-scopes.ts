@@ -25,7 +25,7 @@ export interface NewNumbers {
   readonly sum: bigint;
 }
 
-/** It scans the loser's table once. */
+/** Whether the column's numbers look like several numberings with a common start. This scans the loser's table once. */
 export async function hasHiddenScopes(loser: Session, table: Table, added: NewNumbers): Promise<boolean> {
   if (added.high < FEWEST_NUMBERS) return false;
   const [row = []] = await loser.rows(`WITH counts(number, total) AS (
