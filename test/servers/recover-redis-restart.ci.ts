@@ -42,12 +42,16 @@ async function interruptedDuringResync() {
   const pair = await redisPair('min-replicas-max-lag 7');
   const { stage, loser, winner } = pair;
   await pair.fork();
+  // Without a write of its own, the loser needs no snapshot.
+  await loser.call('SET lost 1');
+  const syncsBefore = (await winner.info()).sync_full;
   await winner.call('CONFIG SET repl-diskless-sync yes');
   await winner.call('CONFIG SET repl-diskless-sync-delay 3600');
   const io = recordingIo();
   const options = ['--apply', '--keep', nodeOf(winner), '--folder', stage.path('lightcone-recovery')];
   const interrupted = run(['recover', `redis://${nodeOf(loser)}`, `redis://${nodeOf(winner)}`, ...options], io);
   await stage.until('the file has the role', async () => /^replicaof/m.test(String(await readFiles(loser))));
+  await stage.until('the loser has asked for a snapshot', async () => (await winner.info()).sync_full !== syncsBefore);
   io.interrupt();
   expect(await interrupted, io.errText()).toBe(130);
   await winner.call('CONFIG SET repl-diskless-sync-delay 0');
