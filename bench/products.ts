@@ -14,7 +14,8 @@ import { type Build, type Mode, readSettings, type Settings } from './products/s
 export const name = 'products';
 
 function planSearches(product: Product, mode: Mode, build: string): Search[] {
-  const pairs = mode !== 'aimed' ? [null] : [...new Set(product.labels.map(({ names }) => pairOf(names[0])))];
+  const labels = product.labels.filter(({ isLater }) => !isLater);
+  const pairs = mode !== 'aimed' ? [null] : [...new Set(labels.map(({ names }) => pairOf(names[0])))];
   return pairs.map((pair) => ({ product, build, mode, pair }));
 }
 

@@ -11,7 +11,7 @@ const withVerdict = (judgements: readonly TimedJudgement[], verdict: string): Ti
   judgements.filter(({ label }) => (label?.verdict ?? 'unlabelled') === verdict);
 
 function timeOf(mode: Mode, { product, results, failures, judgements, known, missed }: Score): Figure {
-  const real = withVerdict(judgements, 'real');
+  const real = withVerdict(judgements, 'real').filter(({ label }) => !label?.isLater);
   const wallSeconds = sum(results.map((result) => result.wallSeconds));
   const endsAtLastFinding = mode === 'whole' && missed.length === 0 && real.length > 0;
   const value = endsAtLastFinding ? Math.max(...real.map(({ seconds }) => seconds)) : wallSeconds;

@@ -28,9 +28,9 @@ function matchesPattern(statement: Statement, { verb, table, has = '' }: Stateme
 }
 
 function hasCauseOf(finding: Finding, label: Label): boolean {
-  const matchesRole = (role: string, pattern: StatementPattern): boolean => {
+  const matchesRole = (role: string, pattern: StatementPattern | undefined): boolean => {
     const statement = finding.cause?.statements.find((each) => each.role === role);
-    return statement !== undefined && matchesPattern(statement, pattern);
+    return statement === undefined || pattern === undefined ? statement === pattern : matchesPattern(statement, pattern);
   };
   return (
     label.verdict === 'real' && label.causes.some(({ first, harmful }) => matchesRole('first', first) && matchesRole('harmful', harmful))

@@ -14,8 +14,8 @@ export interface StatementPattern {
 }
 
 export interface Cause {
-  /** The stale read, or the earlier write of a deadlock or of writes out of order. */
-  readonly first: StatementPattern;
+  /** The stale read, or the earlier write of a deadlock or of writes out of order. Absent if `harmful` itself reads the stale rows. */
+  readonly first?: StatementPattern;
   /** The write that acts on the stale read, or the read that contradicts it. */
   readonly harmful: StatementPattern;
 }
@@ -25,6 +25,8 @@ interface LabelBase {
   readonly names: readonly [string, ...string[]];
   /** The evidence from the rows and the product's source. */
   readonly reason: string;
+  /** The label was added after the list of known races was closed, so that the times of all records stay comparable. */
+  readonly isLater?: true;
 }
 
 export interface RealLabel extends LabelBase {
@@ -49,3 +51,6 @@ export interface Product {
   /** Model-labelled. */
   readonly labels: readonly Label[];
 }
+
+/** The races that a search has to find. */
+export const knownRacesOf = ({ labels }: Product): Label[] => labels.filter(({ verdict, isLater }) => verdict === 'real' && !isLater);

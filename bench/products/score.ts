@@ -1,6 +1,6 @@
 /** Sums up the searches of one product in one mode, and describes the result. */
 import { isCoveredBy, type Judgement, judge, namesOf } from './judge.ts';
-import type { Label, Product } from './product.ts';
+import { knownRacesOf, type Label, type Product } from './product.ts';
 import type { Finding, SearchResult } from './search.ts';
 
 export interface TimedJudgement extends Judgement {
@@ -27,7 +27,7 @@ export function scoreOf(product: Product, loaded: readonly (SearchResult | null)
   const all = results.flatMap((result) =>
     result.report.findings.map((finding) => ({ ...judge(finding, product.labels), seconds: secondsUntilFound(finding, result) })),
   );
-  const known = product.labels.filter(({ verdict }) => verdict === 'real');
+  const known = knownRacesOf(product);
   return {
     product,
     results,

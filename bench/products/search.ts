@@ -5,7 +5,7 @@ import { runNode } from '../command/run-node.ts';
 import { sampleWaiting, type Waiting } from '../command/waiting.ts';
 import { writeAimedDefinition } from './aimed-definition.ts';
 import { folderOf } from './cache.ts';
-import type { Product } from './product.ts';
+import { knownRacesOf, type Product } from './product.ts';
 import type { Mode } from './settings.ts';
 
 export interface Statement {
@@ -87,7 +87,7 @@ export async function runSearch(search: Search, command: string, options: readon
   const startMs = performance.now();
   const elapsedSeconds = (): number => (performance.now() - startMs) / 1000;
   const secondsUntil: Record<string, number> = {};
-  const known = product.labels.filter(({ verdict }) => verdict === 'real');
+  const known = knownRacesOf(product);
   const log: string[] = [];
   const noteLine = (line: string): boolean => {
     log.push(`${elapsedSeconds().toFixed(1)} ${line}`);

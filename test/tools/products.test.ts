@@ -1,4 +1,5 @@
 import { expect, it } from 'vitest';
+import { judge } from '../../bench/products/judge.ts';
 import type { Label, Product } from '../../bench/products/product.ts';
 import { quickFigures } from '../../bench/products/quick-figures.ts';
 import { referenceFigures } from '../../bench/products/reference-figures.ts';
@@ -27,4 +28,21 @@ it.each([
 
 it('a quick search that was stopped has not ended, and waiting needs samples', () => {
   expect(quickFigures([all, some]).map(({ value }) => value)).toEqual([75, 50, 0, null, null]);
+});
+
+it('a later label judges its finding, but no search has to find that race', () => {
+  const later = { ...real('race:c+c:t'), isLater: true } as const;
+  const extended = { ...product, labels: [...labels, later] };
+  expect(scoreOf(extended, all.results)).toMatchObject({ known: labels, missed: [] });
+  expect(scoreOf(extended, some.results).judgements.map(({ label }) => label)).toEqual([labels[0], later]);
+});
+
+it.each([
+  [['harmful'], true],
+  [['first', 'harmful'], false],
+  [[], false],
+])('a cause within one statement is right with the roles %j: %s', (roles, isRight) => {
+  const causes = [{ harmful: { verb: 'UPDATE', table: 't' } }] as const;
+  const finding = { name: 'race:a+a:t', summary: '', cause: { statements: roles.map((role) => ({ role, text: 'UPDATE t SET n = 1' })) } };
+  expect(judge(finding, [{ names: [finding.name], verdict: 'real', reason: '', table: 't', causes }]).hasRightCause).toBe(isRight);
 });

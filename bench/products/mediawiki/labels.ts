@@ -39,4 +39,21 @@ export const labels: readonly Label[] = [
     verdict: 'false',
     reason: 'The edit is refused. Only times in the binary column exptime differ, and in some runs a job that is queued at random.',
   },
+  {
+    names: ['race:editPage+movePage:searchindex'],
+    verdict: 'real',
+    reason: 'The SearchUpdate of the new redirect runs after a later edit of the redirect, so the index keeps the older text.',
+    table: 'searchindex',
+    causes: [
+      { first: { verb: 'SELECT', table: 'page' }, harmful: { verb: 'REPLACE', table: 'searchindex' } },
+      { first: { verb: 'UPDATE', table: 'page', has: 'page_latest' }, harmful: { verb: 'REPLACE', table: 'searchindex' } },
+    ],
+    isLater: true,
+  },
+  {
+    names: ['race:deletePage+movePage:searchindex'],
+    verdict: 'harmless',
+    reason: 'The overlap removes the deleted redirect from the search index.',
+    isLater: true,
+  },
 ];

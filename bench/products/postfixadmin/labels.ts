@@ -19,4 +19,27 @@ export const labels: readonly Label[] = [
       { first: { verb: 'SELECT', table: 'domain' }, harmful: { verb: 'INSERT', table: 'alias' } },
     ],
   },
+  {
+    names: ['race:addOtherAlias+deleteDomain:alias', 'race:addAlias+deleteDomain:alias'],
+    verdict: 'real',
+    reason: "DomainHandler deletes the domain's aliases before the domain, so an alias that is added in between has no domain.",
+    table: 'alias',
+    causes: [
+      { first: { verb: 'SELECT', table: 'domain' }, harmful: { verb: 'INSERT', table: 'alias' } },
+      { first: { verb: 'DELETE', table: 'alias' }, harmful: { verb: 'DELETE', table: 'domain' } },
+    ],
+    isLater: true,
+  },
+  {
+    names: ['race:deleteAlias+deleteAlias:log', 'race:deleteDomain+deleteDomain:log'],
+    verdict: 'harmless',
+    reason: 'The row is gone either way, and each request logs the deletion.',
+    isLater: true,
+  },
+  {
+    names: ['race:addOtherAlias+deleteDomain:log', 'race:addAlias+deleteDomain:log', 'race:deleteAlias+deleteDomain:log'],
+    verdict: 'harmless',
+    reason: 'The log keeps one more line about the deleted domain.',
+    isLater: true,
+  },
 ];

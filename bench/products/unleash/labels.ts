@@ -21,4 +21,20 @@ export const labels: readonly Label[] = [
       },
     ],
   },
+  {
+    names: ['race:describeFlag+retypeFlag:features'],
+    verdict: 'real',
+    reason: 'patchFeature writes back all columns that it has read, so one of the two changes is lost.',
+    table: 'features',
+    causes: [{ first: { verb: 'SELECT', table: 'features' }, harmful: { verb: 'UPDATE', table: 'features', has: 'description' } }],
+    isLater: true,
+  },
+  {
+    names: ['race:archiveFlag+retypeFlag:features', 'race:archiveFlag+describeFlag:features'],
+    verdict: 'real',
+    reason: 'patchFeature writes back all columns that it has read, so an archived flag is active again.',
+    table: 'features',
+    causes: [{ first: { verb: 'SELECT', table: 'features' }, harmful: { verb: 'UPDATE', table: 'features', has: 'description' } }],
+    isLater: true,
+  },
 ];

@@ -45,4 +45,20 @@ export const labels: readonly Label[] = [
       },
     ],
   },
+  {
+    names: ['race:addComment+trashPost:wp_comments'],
+    verdict: 'real',
+    reason: 'The post is trashed after the check that it takes comments, and then has an approved comment.',
+    table: 'wp_comments',
+    causes: [{ first: { verb: 'SELECT', table: 'wp_posts', has: 'WHERE ID = 1' }, harmful: { verb: 'INSERT', table: 'wp_comments' } }],
+    isLater: true,
+  },
+  {
+    names: ['race:addComment+trashPost:wp_posts'],
+    verdict: 'real',
+    reason: 'The comments are counted while the trash hides them. wp_untrash_post does not count them again, so the count stays 0.',
+    table: 'wp_posts',
+    causes: [{ first: { verb: 'INSERT', table: 'wp_comments' }, harmful: { verb: 'UPDATE', table: 'wp_posts', has: 'comment_count' } }],
+    isLater: true,
+  },
 ];
