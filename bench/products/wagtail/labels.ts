@@ -40,4 +40,43 @@ export const labels: readonly Label[] = [
       },
     ],
   },
+  {
+    names: ['race:addCollection+deleteCollection:wagtailcore_collection', 'race:deleteCollection+renameCollection:wagtailcore_collection'],
+    verdict: 'real',
+    reason: 'A deletion saves all columns of the parent that it has read, so a parent with a child has numchild = 0.',
+    table: 'wagtailcore_collection',
+    causes: [
+      {
+        first: { verb: 'SELECT', table: 'wagtailcore_collection', has: "path = '00010001'" },
+        harmful: { verb: 'UPDATE', table: 'wagtailcore_collection', has: 'SET path' },
+      },
+    ],
+    isLater: true,
+  },
+  {
+    names: ['race:renameCollection+renameCollection:wagtailcore_collection'],
+    verdict: 'real',
+    reason: 'The edit form saves all columns that it has read, so a parent whose child has moved away has numchild = 1.',
+    table: 'wagtailcore_collection',
+    causes: [
+      {
+        first: { verb: 'SELECT', table: 'wagtailcore_collection', has: 'NOT (depth = 1)' },
+        harmful: { verb: 'UPDATE', table: 'wagtailcore_collection', has: 'SET path' },
+      },
+    ],
+    isLater: true,
+  },
+  {
+    names: ['error:addCollection+deleteCollection'],
+    verdict: 'real',
+    reason: 'A deletion lowers numchild before it deletes the child. A new child then gets the same path, and status 500.',
+    table: 'wagtailcore_collection',
+    causes: [
+      {
+        first: { verb: 'UPDATE', table: 'wagtailcore_collection', has: 'SET path' },
+        harmful: { verb: 'DELETE', table: 'wagtailcore_collection' },
+      },
+    ],
+    isLater: true,
+  },
 ];
