@@ -9,7 +9,7 @@ import { record } from './products/record.ts';
 import { referenceFigures, type Sides } from './products/reference-figures.ts';
 import { describeScore, type Score, scoreOf } from './products/score.ts';
 import { loadResult, runSearch, type Search } from './products/search.ts';
-import { type Build, type Mode, readSettings, type Settings } from './products/settings.ts';
+import { type Build, type Mode, projectOf, readSettings, type Settings } from './products/settings.ts';
 
 export const name = 'products';
 
@@ -27,7 +27,7 @@ function scorerOf(build: Build, { optionsOf, stopsEarly }: Settings): (product: 
     const searches = planSearches(product, mode, build.name);
     if (command !== undefined) {
       install(product);
-      record(product, command);
+      record(product, projectOf(build.name), command);
       for (const search of searches) await runSearch(search, command, optionsOf(mode), stopsEarly);
     }
     const score = scoreOf(product, searches.map(loadResult));

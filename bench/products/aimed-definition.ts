@@ -1,13 +1,10 @@
 /** A definition that skips all operations but those of one pair. With `--only` alone, the search also surveys other operations. */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { folderOf } from './cache.ts';
 import { CLICK_NAME } from './client.ts';
-import type { Product } from './product.ts';
 
 /** Returns its path from the project's folder. */
-export function writeAimedDefinition(product: Product, pair: string): string {
-  const project = folderOf(product, 'project');
+export function writeAimedDefinition(project: string, pair: string): string {
   const file = './program.recording.har';
   const lines = readFileSync(join(project, file), 'utf8').split('\n');
   const clicks = lines.flatMap((line) => CLICK_NAME.exec(line)?.[1] ?? []);

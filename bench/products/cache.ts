@@ -4,7 +4,10 @@ import { homedir } from 'node:os';
 import { join } from 'node:path';
 import type { Product } from './product.ts';
 
-export const folderOf = ({ name }: Product, part: 'installed' | 'project' | 'reports'): string =>
+/** The reference has a recording of its own, because it cannot replay the logins of a later recorder. */
+export type ProjectFolder = 'project' | 'reference-project';
+
+export const folderOf = ({ name }: Product, part: 'installed' | ProjectFolder | 'reports'): string =>
   join(process.env.XDG_CACHE_HOME || join(homedir(), '.cache'), 'lightcone', 'products', name, part);
 
 /** Empties the folder and calls `fill`, unless an earlier call with the same key has succeeded. */

@@ -3,7 +3,7 @@ import { createHash } from 'node:crypto';
 import { cpSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { runTool } from '../command/run-tool.ts';
-import { fillOnce, folderOf } from './cache.ts';
+import { fillOnce, folderOf, type ProjectFolder } from './cache.ts';
 import { CLICK_NAME } from './client.ts';
 import type { Product } from './product.ts';
 
@@ -21,9 +21,9 @@ function nameOperations(recording: string): void {
 }
 
 /** Records again only if the product's packages or files have changed. */
-export function record(product: Product, command: string): void {
+export function record(product: Product, folder: ProjectFolder, command: string): void {
   const sources = join(import.meta.dirname, product.name);
-  const project = folderOf(product, 'project');
+  const project = folderOf(product, folder);
   const files = readdirSync(sources).filter((file) => file !== 'labels.ts');
   const hash = createHash('sha256').update(product.packages.names.join(' '));
   for (const file of files.sort()) hash.update(readFileSync(join(sources, file)));

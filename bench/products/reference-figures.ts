@@ -10,9 +10,12 @@ export interface Sides {
   readonly theirs: Score;
 }
 
-/** A search that misses a known race counts with its time limit, even if it ended sooner. Null without a report. */
+/**
+ * A search that misses a known race counts with its time limit, even if it ended sooner. Null without a report, and if the search
+ * ended by itself without a verdict, as it does when the recording does not replay.
+ */
 function secondsUntilLast({ results: [result], judgements, known, missed }: Score): number | null {
-  if (result === undefined) return null;
+  if (result === undefined || (result.report.verdict === 'unknown' && result.report.left.length === 0)) return null;
   if (missed.length > 0) return parseTime('time', result.options[result.options.indexOf('--time') + 1] ?? '') / 1000;
   const sightings = known.map((label) => judgements.filter(({ finding }) => isCoveredBy(label, finding)).map(({ seconds }) => seconds));
   return Math.max(...sightings.map((seconds) => Math.min(...seconds)));
@@ -21,7 +24,7 @@ function secondsUntilLast({ results: [result], judgements, known, missed }: Scor
 function ratioOf({ ours, theirs }: Sides): Figure {
   const [own, other] = [secondsUntilLast(ours), secondsUntilLast(theirs)];
   const describe = (seconds: number | null, { missed }: Score): string =>
-    seconds === null ? 'no report' : `${seconds.toFixed(0)} s${missed.length === 0 ? '' : ` (the limit; ${missed.length} not found)`}`;
+    seconds === null ? 'no verdict' : `${seconds.toFixed(0)} s${missed.length === 0 ? '' : ` (the limit; ${missed.length} not found)`}`;
   return {
     metric: `whole: ${ours.product.name}, until the last known race, beside ${REFERENCE}`,
     value: own === null || other === null ? null : own / other,
@@ -49,7 +52,7 @@ export function referenceFigures(compared: readonly Sides[], isSaved: boolean): 
     `${compared.length} products`,
     `${REFERENCE} ${isSaved ? 'from saved reports, not measured in this run' : 'measured in the same run'}`,
     ...(stopped === 0 ? [] : [`${stopped} searches stopped at their last known race`]),
-    ...(hasAllReports ? [] : ['a search has no report']),
+    ...(hasAllReports ? [] : ['a search has no verdict']),
   ].join('; ');
   const count = (metric: string, list: (sides: Sides) => readonly string[]) => {
     const names = compared.flatMap((sides) => list(sides).map((name) => `${sides.ours.product.name} ${name}`));

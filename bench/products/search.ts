@@ -6,7 +6,7 @@ import { sampleWaiting, type Waiting } from '../command/waiting.ts';
 import { writeAimedDefinition } from './aimed-definition.ts';
 import { folderOf } from './cache.ts';
 import { knownRacesOf, type Product } from './product.ts';
-import type { Mode } from './settings.ts';
+import { type Mode, projectOf } from './settings.ts';
 
 export interface Statement {
   readonly role: string;
@@ -23,6 +23,7 @@ export interface Finding {
 }
 
 interface Report {
+  readonly verdict: string;
   readonly findings: readonly Finding[];
   /** What the search did not reach. */
   readonly left: readonly unknown[];
@@ -68,8 +69,7 @@ function parseReport(stdout: string): Report | null {
 }
 
 /** 46d25837 lets a service write to the real files, so searches cannot share a folder. */
-async function inCopyOfProject<T>(product: Product, use: (copy: string) => Promise<T>): Promise<T> {
-  const project = folderOf(product, 'project');
+async function inCopyOfProject<T>(project: string, use: (copy: string) => Promise<T>): Promise<T> {
   const copy = mkdtempSync(`${project}-`);
   try {
     cpSync(project, copy, { recursive: true });
@@ -82,7 +82,8 @@ async function inCopyOfProject<T>(product: Product, use: (copy: string) => Promi
 export async function runSearch(search: Search, command: string, options: readonly string[], stopsEarly: boolean): Promise<void> {
   const { product, mode, pair } = search;
   const file = fileOf(search);
-  const aim = pair === null ? ['./program.mjs'] : [writeAimedDefinition(product, pair), '--only', `race:${pair}`];
+  const project = folderOf(product, projectOf(search.build));
+  const aim = pair === null ? ['./program.mjs'] : [writeAimedDefinition(project, pair), '--only', `race:${pair}`];
   const args = [command, 'check', ...aim, '--faults', 'none', '--parallel', '1', '--json', ...options];
   const startMs = performance.now();
   const elapsedSeconds = (): number => (performance.now() - startMs) / 1000;
@@ -95,7 +96,7 @@ export async function runSearch(search: Search, command: string, options: readon
     if (name !== undefined) secondsUntil[name] ??= elapsedSeconds();
     return stopsEarly && mode === 'whole' && known.every(({ names }) => names.some((each) => each in secondsUntil));
   };
-  const running = inCopyOfProject(product, (copy) => runNode(args, copy, { interruptsAt: noteLine }));
+  const running = inCopyOfProject(project, (copy) => runNode(args, copy, { interruptsAt: noteLine }));
   const waiting = mode === 'quick' ? await sampleWaiting(running) : undefined;
   const { stdout, stderr, cpuSeconds, wasInterrupted } = await running;
   const report = parseReport(stdout);

@@ -5,6 +5,7 @@ import { LightconeError } from '../../src/base/core/index.ts';
 import { root } from '../../tools/modules.ts';
 import { prepareReference, resolveCommit } from '../against/reference.ts';
 import { buildCommand } from '../command/simulate.ts';
+import type { ProjectFolder } from './cache.ts';
 import { PRODUCTS } from './catalog.ts';
 import type { Product } from './product.ts';
 
@@ -13,6 +14,8 @@ export type Mode = (typeof MODES)[number];
 
 /** The release against which the bars of the whole search are set. */
 export const REFERENCE = '46d25837';
+
+export const projectOf = (build: string): ProjectFolder => (build.startsWith(REFERENCE) ? 'reference-project' : 'project');
 
 /** The Lightcone under test. */
 export interface Build {

@@ -10,7 +10,8 @@ const labels = [real('race:a+a:t', 'race:a+a:u'), real('race:b+b:t')];
 const product: Product = { name: 'shop', packages: { registry: 'npm', names: [] }, labels };
 
 function scoreWith(secondsUntil: Record<string, number>, left: readonly string[] = []): Score {
-  const report = { findings: Object.keys(secondsUntil).map((name) => ({ name, summary: '' })), left };
+  const findings = Object.keys(secondsUntil).map((name) => ({ name, summary: '' }));
+  const report = { verdict: findings.length > 0 ? 'violation' : 'unknown', findings, left };
   return scoreOf(product, [{ options: ['--time', '10m'], wallSeconds: 200, cpuSeconds: 1, secondsUntil, report }]);
 }
 
@@ -20,6 +21,8 @@ const some = scoreWith({ 'race:a+a:u': 30, 'race:c+c:t': 40 }, ['1 of 3 pairs'])
 it.each([
   ['a race counts at its first sighting, and a missed race with the time limit', all, some, [0.1, 0, 0]],
   ['a lost race and an unlabelled finding count against their bars', some, all, [10, 1, 1]],
+  ['a search that ran out of time without a finding counts with the time limit', all, scoreWith({}, ['all pairs']), [0.1, 0, 0]],
+  ['a search whose recording did not replay meets no bar', all, scoreWith({}), [null, null, null]],
   ['a search without a report meets no bar', all, scoreOf(product, [null]), [null, null, null]],
 ])('beside the reference, %s', (_, ours, theirs, values) => {
   const figures = referenceFigures([{ ours, theirs }], true).filter(({ bar }) => bar !== undefined);
