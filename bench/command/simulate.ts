@@ -2,6 +2,7 @@
 import { execFileSync } from 'node:child_process';
 import { dirname, join } from 'node:path';
 import { root } from '../../tools/modules.ts';
+import { findMongod } from '../../tools/servers.ts';
 import { runNode } from './run-node.ts';
 
 export interface Finding {
@@ -90,7 +91,8 @@ async function search(command: readonly string[], cwd: string, env: Variables, s
     return name !== undefined && stopsAt?.(name) === true;
   };
   const args = [join(root, 'bench', 'built-command.js'), ...command];
-  const { stdout, stderr, cpuSeconds, wasInterrupted } = await runNode(args, cwd, { env, interruptsAt });
+  const servers = { LIGHTCONE_MONGODB: findMongod(process.env) ?? undefined };
+  const { stdout, stderr, cpuSeconds, wasInterrupted } = await runNode(args, cwd, { env: { ...servers, ...env }, interruptsAt });
   const report = parseReport(stdout, stderr);
   return {
     verdict: report.verdict,

@@ -19,6 +19,12 @@ function select(names: string | undefined): Service[] {
   });
 }
 
+/** Throws if a server is missing, which says nothing about the search. */
+export function rowOf(service: Service, result: Simulation): Row {
+  if (!result.message.includes('LC_ENVIRONMENT')) return { service, result };
+  throw new Error(`LC_ENVIRONMENT: ${service.name} cannot run on this machine, so nothing is recorded: ${result.message}`);
+}
+
 /** Has a row for each of `wanted`, also if it did not run. */
 export async function runZoo(wanted: readonly Service[], search: (program: string) => Promise<Simulation>): Promise<Row[]> {
   const waiting = select(process.env.ZOO).filter((service) => wanted.includes(service));
@@ -26,7 +32,7 @@ export async function runZoo(wanted: readonly Service[], search: (program: strin
   const rows = new Map<Service, Row>();
   const work = async (): Promise<void> => {
     for (let service = waiting.shift(); service !== undefined; service = waiting.shift()) {
-      const row = { service, result: await search(programOf(service)) };
+      const row = rowOf(service, await search(programOf(service)));
       rows.set(service, row);
       console.log(`  ${service.name}: ${describeRow(row)}`);
     }

@@ -4,6 +4,7 @@ import { describe, expect, it } from 'vitest';
 import type { Simulation } from '../../bench/command/simulate.ts';
 import { buggy, correct } from '../../bench/zoo/catalog.ts';
 import { figuresOf } from '../../bench/zoo/figures.ts';
+import { rowOf } from '../../bench/zoo/rows.ts';
 import { root } from '../../tools/modules.ts';
 
 describe('the benchmark zoo', () => {
@@ -55,5 +56,13 @@ describe('the benchmark zoo', () => {
   it('counts a correct service without a pass as a false alarm', () => {
     for (const result of [failed(), { ...passed, verdict: 'unknown' as const }, undefined])
       expect(percentages(failed(), result)).toEqual({ found: 100, falseAlarms: 100 });
+  });
+
+  it('stops at a missing server, instead of counting a miss or a false alarm', () => {
+    const service = { name: 'wallet', databases: [], summary: '' };
+    const unknown = (message: string): Simulation => ({ ...passed, verdict: 'unknown', message });
+    const missing = unknown('{ "error": { "code": "LC_ENVIRONMENT", "message": "mongod is not installed" } }');
+    expect(() => rowOf(service, missing)).toThrow(/wallet cannot run on this machine, .*mongod is not installed/);
+    expect(rowOf(service, unknown('the time ran out')).result?.verdict).toBe('unknown');
   });
 });
