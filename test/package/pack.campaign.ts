@@ -74,6 +74,9 @@ it('has a nightly workflow whose commands run: the campaign is summed up, what f
 
   const kept = steps.find(({ uses }) => uses?.startsWith('actions/upload-artifact'))?.with?.path as string;
   rmSync(join(home, kept), { recursive: true });
+  // A stale read needs the right timing, but a value that nobody has written fails at the first read.
+  const system = join(home, 'lightcone', 'my-system.ts');
+  writeFileSync(system, readFileSync(system, 'utf8').replace('value: (await answer.json()) as number | null', 'value: -1'));
   const failed = shell(`${quick} --scenario local-reads --shrink no`.replace('--time 1s', '--time 2s'), environment);
   expect([failed.code, failed.err]).toEqual([
     1,
