@@ -11,7 +11,7 @@ import { installFurtherServers } from './further-servers.ts';
 import { type OldestRequest, parseOldest, runOldest } from './long-tests/oldest.ts';
 import { readTable, TABLE } from './long-tests/table.ts';
 import { root } from './modules.ts';
-import { describeMissing, mayInstall, prepareServers } from './servers.ts';
+import { describeMissing, findMongod, mayInstall, prepareServers } from './servers.ts';
 import { check, close, type Level, runSuite, type Step } from './suite.ts';
 
 /** Every development dependency is there in exactly the version that package.json names. */
@@ -54,6 +54,9 @@ async function main(level: Level, args: readonly string[]): Promise<void> {
   const lacking = isWhole || oldest !== null ? await prepareServers(process.env) : [];
   if (level === 'all' && mayInstall(process.env))
     for (const failure of await installFurtherServers()) console.log(`LC_ENVIRONMENT: ${failure}`);
+  // The MongoDB that the tests install is not on the PATH, where the long tests on real processes would look for it.
+  const mongod = level === 'all' ? findMongod(process.env) : null;
+  if (mongod !== null) process.env.LIGHTCONE_MONGODB = mongod;
   const steps: Step[] = [await building];
   const checks = async (): Promise<Step[]> => [
     // The tests keep the cores busy, and several checkers would repeat each other's work.
