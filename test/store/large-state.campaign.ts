@@ -80,12 +80,18 @@ async function putUntil(url: string, isDone: () => boolean): Promise<number> {
   return count;
 }
 
-async function hashOf({ config }: LoadedMember): Promise<unknown> {
+async function hashOf({ config }: LoadedMember) {
   const client = new RawClient(config.clientUrl);
   const { count } = await client.call(methods.range, { key: '/keys/', range_end: '/keys0', count_only: true });
-  const { hash } = await client.call(methods.hashKv, {});
+  const { hash, hash_revision, compact_revision } = await client.call(methods.hashKv, {});
   client.close();
-  return { count, hash };
+  return { count, hash, hash_revision, compact_revision };
+}
+
+/** A hash covers the revisions since the latest compaction, and the leader may compact once more after the last write. */
+async function hashesAtOneCompaction(first: LoadedMember, second: LoadedMember) {
+  const hashes = [await hashOf(first), await hashOf(second)] as const;
+  return hashes[0].compact_revision === hashes[1].compact_revision ? hashes : ([await hashOf(first), hashes[1]] as const);
 }
 
 const seconds = (sinceMs: number): string => ((performance.now() - sinceMs) / 1000).toFixed(1);
@@ -114,7 +120,8 @@ test('a million keys: snapshot and catch-up under load, with no election and no 
   await annotate(`filled in ${filled} s, caught up in ${seconds(sinceMs)} s beside ${puts} puts: ${figures.join('; ')}`);
   expect(reports.map((report) => report.term)).toEqual([term, term, term]);
   expect([leader.now.snapshotsSent, late.now.snapshotsReceived]).toEqual([1, 1]);
-  expect(await hashOf(late)).toEqual({ ...((await hashOf(leader)) as object), count: keys });
+  const [ofLate, ofLeader] = await hashesAtOneCompaction(late, leader);
+  expect(ofLate).toEqual({ ...ofLeader, count: keys });
   expect(Math.max(...reports.map((report) => report.longestPauseMs))).toBeLessThanOrEqual(100);
 });
 
