@@ -76,7 +76,9 @@ it('has a nightly workflow whose commands run: the campaign is summed up, what f
   rmSync(join(home, kept), { recursive: true });
   // A stale read needs the right timing, but a value that nobody has written fails at the first read.
   const system = join(home, 'lightcone', 'my-system.ts');
-  writeFileSync(system, readFileSync(system, 'utf8').replace('value: (await answer.json()) as number | null', 'value: -1'));
+  const broken = readFileSync(system, 'utf8').replace('value: (await answer.json()) as number | null', 'value: -1');
+  expect(broken).toContain('value: -1');
+  writeFileSync(system, broken);
   const failed = shell(`${quick} --scenario local-reads --shrink no`.replace('--time 1s', '--time 2s'), environment);
   expect([failed.code, failed.err]).toEqual([
     1,
