@@ -19,7 +19,7 @@ function select(names: string | undefined): Service[] {
   });
 }
 
-/** Throws if a server is missing, which says nothing about the search. */
+/** Throws if the search could not start, as without a database server. Such a result must not count as a miss or a false alarm. */
 export function rowOf(service: Service, result: Simulation): Row {
   if (!result.message.includes('LC_ENVIRONMENT')) return { service, result };
   throw new Error(`LC_ENVIRONMENT: ${service.name} cannot run on this machine, so nothing is recorded: ${result.message}`);

@@ -88,7 +88,7 @@ async function hashOf({ config }: LoadedMember) {
   return { count, hash, hash_revision, compact_revision };
 }
 
-/** A hash covers the revisions since the latest compaction, and the leader may compact once more after the last write. */
+/** Hashes are comparable only at the same compaction. If the leader has compacted between the two requests, the first is repeated. */
 async function hashesAtOneCompaction(first: LoadedMember, second: LoadedMember) {
   const hashes = [await hashOf(first), await hashOf(second)] as const;
   return hashes[0].compact_revision === hashes[1].compact_revision ? hashes : ([await hashOf(first), hashes[1]] as const);
