@@ -1,6 +1,13 @@
 /** A report as the document of `--json`. */
 import type { SearchOutcome } from '../../services/findings/index.ts';
-import { acceptLine, type ComparisonResult, headlineOf, type Remedy, type ReviewItem } from '../../services/race-search/index.ts';
+import {
+  acceptLine,
+  type ComparisonResult,
+  exactNameOf,
+  headlineOf,
+  type Remedy,
+  type ReviewItem,
+} from '../../services/race-search/index.ts';
 import type { Report, ReportedFinding, Summary } from './report.ts';
 
 /** JSON is printed at the end, so a pending trial will not come. */
@@ -26,7 +33,8 @@ export function findingJson({ finding, seed, fields, rerun }: ReportedFinding): 
     remedies: remedies.map(remedyJson),
     origin: seed === null ? 'comparison' : 'seed',
     seed,
-    accept: acceptLine(name),
+    accept: acceptLine(exactNameOf(finding)),
+    other_race: finding.isOtherRace,
     ...fields,
     rerun,
   };
@@ -43,7 +51,7 @@ export const reviewJson = (review: readonly ReviewItem[] = []): readonly object[
     accept: acceptLine(name),
   }));
 
-function comparisonJson({ coverage, notes, gaps, notTested, gone, leftOut, remedyExperiments }: ComparisonResult<unknown>): object {
+function comparisonJson({ coverage, notes, gaps, notTested, asked, gone, leftOut, remedyExperiments }: ComparisonResult<unknown>): object {
   const { operations, pairs, skippedPairs, triples, retries, redeliveries, experiments } = coverage;
   return {
     operations,
@@ -57,6 +65,7 @@ function comparisonJson({ coverage, notes, gaps, notTested, gone, leftOut, remed
     redeliveries,
     experiments,
     remedy_experiments: remedyExperiments,
+    only: asked && { name: asked.name, answer: asked.isFound ? 'still-there' : gone === undefined ? 'unknown' : 'gone' },
     gone,
     notes,
     gaps,

@@ -1,7 +1,7 @@
 /** The findings that a command has printed during its search, and what has become of them since. */
 import { isDeepStrictEqual } from 'node:util';
 import { causeKeyOf, type SearchOutcome } from '../../services/findings/index.ts';
-import { acceptLine, type DescribedFinding, type Remedy } from '../../services/race-search/index.ts';
+import { acceptLine, type DescribedFinding, exactNameOf, type Remedy } from '../../services/race-search/index.ts';
 import { inlineRemedies, type Layout } from './finding-layout.ts';
 
 export class PrintedFindings {
@@ -32,8 +32,8 @@ export class PrintedFindings {
     const printed = this.#byCause.get(causeKeyOf(finding));
     if (printed === undefined) return [];
     const added = finding.details.filter((line) => !printed.details.includes(line));
-    if (finding.name === printed.name) return added;
-    return [`Shown above as ${printed.name}.`, ...added, `If this is intended: ${acceptLine(finding.name)}`, `Again: ${rerun}`];
+    if (exactNameOf(finding) === exactNameOf(printed)) return added;
+    return [...added, 'A later finding shares its name.', `If this is intended: ${acceptLine(exactNameOf(finding))}`, `Again: ${rerun}`];
   }
 
   /** One line for each printed finding that the outcome no longer has. */

@@ -1,5 +1,6 @@
 /** The options that several of `simulate`, `check` and `record` share, and their parsers. */
-import { suggestion, usageError } from '../shell/arguments.ts';
+import { matchesPattern } from '../../services/race-search/index.ts';
+import { type Arguments, suggestion, usageError } from '../shell/arguments.ts';
 import type { Option } from '../shell/verb.ts';
 
 /** The options that `simulate` and `check` share for a pull request. */
@@ -18,6 +19,28 @@ export const quickOption: Option = {
   kind: 'flag',
   summary: 'try only the likely races, and say what is left out; for pull requests',
 };
+
+export const acceptOption: Option = {
+  name: 'accept',
+  kind: 'text',
+  value: 'NAME',
+  repeats: true,
+  summary: 'with --only: accept another known finding of the same operations, for this run only',
+};
+
+/** The definition, with the names of `--accept` in its `accept`. Throws LC_USAGE. */
+export function withAccepted(exported: unknown, args: Arguments): unknown {
+  const [names, only] = [args.texts('accept'), args.text('only')];
+  if (names.length === 0) return exported;
+  if (only === undefined) throw usageError('--accept needs --only: add --only NAME, or put the name into `accept` of the definition');
+  const covering = names.find((name) => matchesPattern(`${name}:*`, `${only}:`));
+  if (covering !== undefined)
+    throw usageError(`--accept ${covering} would also accept ${only}, which --only is to check: give the other finding's narrower name`);
+  const { accept = {} } = exported as { readonly accept?: unknown };
+  // The check of the definition refuses an `accept` of another type.
+  if (typeof accept !== 'object' || accept === null || Array.isArray(accept)) return exported;
+  return { ...(exported as object), accept: { ...Object.fromEntries(names.map((name) => [name, 'given with --accept'])), ...accept } };
+}
 
 /** The value of `--faults`: all, none, or kinds joined by commas. */
 export function faultsAsked<Kind extends string>(text: string | undefined, kinds: readonly Kind[]): readonly Kind[] | undefined {

@@ -1,6 +1,7 @@
 /** A report as text for the terminal. */
 
 import {
+  answerLines,
   describeReviewItem,
   howToSettle,
   outcomeLines,
@@ -9,7 +10,7 @@ import {
   reviewCount,
   type SearchOutcome,
 } from '../../services/findings/index.ts';
-import { acceptLine, type DescribedFinding, headlineOf, type ReviewItem } from '../../services/race-search/index.ts';
+import { acceptLine, type DescribedFinding, exactNameOf, headlineOf, type ReviewItem } from '../../services/race-search/index.ts';
 import { notTestedLines } from '../../verdicts/report/index.ts';
 import { counted, wrapped } from '../shell/report.ts';
 import type { Io } from '../shell/verb.ts';
@@ -20,7 +21,7 @@ const INDENT = '  ';
 const BELOW_VERDICT = '        ';
 const HOW_TO_CHECK_A_FIX = "To check a fix, run its finding's command. --write-test FILE makes it a test.";
 
-export const howToAccept = ({ name }: DescribedFinding): string => `If this is intended: ${acceptLine(name)}`;
+export const howToAccept = (finding: DescribedFinding): string => `If this is intended: ${acceptLine(exactNameOf(finding))}`;
 
 export function showOutcome(io: Io, outcome: SearchOutcome, indent: string): void {
   for (const line of outcomeLines(outcome)) io.out(wrapped(line, indent, io.width));
@@ -52,6 +53,7 @@ export function findingText(io: Io, report: Report, reported: ReportedFinding, p
   const body =
     singleVerdictLines === undefined ? findingLines(finding, position, run, layout) : runSection(run, layout, singleVerdictLines);
   return [
+    ...(finding.isOtherRace ? [...answerLines(report.judged.comparison), 'Another finding:'] : []),
     body.join('\n'),
     ...(repeats === undefined ? [] : [`Seen in ${repeats.seen} of ${counted(repeats.tried, 'run')}.`]),
     ...(hasOperations ? [howToAccept(finding)] : []),
@@ -74,10 +76,11 @@ function showFindingList(io: Io, { judged, findings, printed, scope, result, eng
   const numberOf = (finding: DescribedFinding): number => printed.numberOf(finding, judged.findings);
   io.out('');
   io.out(`VIOLATION  ${counted(findings.length, 'finding')} in ${scope}${reviewCount(judged.review)}`);
+  for (const line of answerLines(judged.comparison)) io.out(wrapped(line, INDENT, io.width));
   for (const { finding, rerun } of findings.toSorted((a, b) => numberOf(a.finding) - numberOf(b.finding))) {
     const number = `${INDENT}${numberOf(finding)}. `;
     const indent = ' '.repeat(number.length);
-    io.out(number + finding.name);
+    io.out(number + finding.name + (finding.isOtherRace ? ' (not the finding of --only)' : ''));
     io.out(wrapped(headlineOf(finding), indent, io.width));
     const places = placesOfCause(finding);
     if (places.length > 0) io.out(wrapped(`at ${places.join(' and ')}`, indent, io.width));
@@ -86,7 +89,7 @@ function showFindingList(io: Io, { judged, findings, printed, scope, result, eng
   }
   for (const line of printed.withdrawnFrom(judged)) io.out(wrapped(line, INDENT, io.width));
   io.out(wrapped(HOW_TO_CHECK_A_FIX, INDENT, io.width));
-  showOutcome(io, judged, INDENT);
+  showOutcome(io, { ...judged, comparison: judged.comparison && { ...judged.comparison, asked: undefined, gone: undefined } }, INDENT);
   showEngines(io, engines, INDENT);
   showNotTested(io, result.notTested, INDENT);
   showReview(io, judged.review);

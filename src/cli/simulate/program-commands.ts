@@ -1,6 +1,7 @@
 /** The commands that the report of a simulated program offers. */
 
 import { redactorOf } from '../../services/definition/index.ts';
+import { exactNameOf } from '../../services/race-search/index.ts';
 import { type Finding, ownOperationsOf, PROGRAM_SEEDS, type SearchedProgram } from '../../services/simulated-runner/index.ts';
 import type { PageCommand } from '../../verdicts/report/index.ts';
 import type { Arguments } from '../shell/arguments.ts';
@@ -21,6 +22,7 @@ export function simulateCommand({ file, simulated, args }: Invocation, options: 
     jitter: args.has('jitter'),
     'keep-going': args.has('keep-going'),
     strict: args.has('strict'),
+    accept: options.only === undefined ? undefined : args.texts('accept'),
     'upgrade-from': releaseToRepeat(simulated, args),
   };
   // Before it is quoted for a shell, or written into a test.
@@ -28,20 +30,23 @@ export function simulateCommand({ file, simulated, args }: Invocation, options: 
   return { words: ['simulate', file], options: { ...options, ...only, ...same } };
 }
 
+export const rerunCommandOf = (invocation: Invocation, finding: Finding): Command =>
+  simulateCommand(invocation, finding.origin === 'seed' ? { seed: finding.failure.seed } : { only: exactNameOf(finding) });
+
 /** On changed code a seed gives another run, whose faults may miss the bug. So the search goes on from that seed. */
-export function fixCheckOf(invocation: Invocation, { origin, name, failure }: Finding): Command {
-  if (origin === 'comparison') return simulateCommand(invocation, { only: name });
+export function fixCheckOf(invocation: Invocation, finding: Finding): Command {
+  if (finding.origin === 'comparison') return rerunCommandOf(invocation, finding);
   const extent = ownOperationsOf(invocation.simulated) === null ? { seeds: PROGRAM_SEEDS } : { until: 'covered' };
-  return simulateCommand(invocation, { seed: failure.seed, ...extent });
+  return simulateCommand(invocation, { seed: finding.failure.seed, ...extent });
 }
 
 /** Null if `check` cannot show the finding. A service without a database server may keep its data in the user's own files. */
-function realCheckOf({ file, simulated, args }: Invocation, { name, showsInRealTime }: Finding): Command | null {
+function realCheckOf({ file, simulated, args }: Invocation, finding: Finding): Command | null {
   const program = ownOperationsOf(simulated);
-  if (showsInRealTime !== true || program === null || program.databases.length === 0) return null;
+  if (finding.showsInRealTime !== true || program === null || program.databases.length === 0) return null;
   if (program.replicas !== undefined || simulated.rollouts !== undefined || !program.compare) return null;
   const options = {
-    only: redactorOf(program)(name),
+    only: redactorOf(program)(exactNameOf(finding)),
     nodes: args.integer('nodes'),
     faults: args.text('faults'),
     strict: args.has('strict'),

@@ -17,7 +17,7 @@ export interface SearchAsked extends SeedsAsked {
 
 /** `what` names the protocol or the key-value program. */
 export function refuseOptionsOfOperations(args: Arguments, what: string): void {
-  const given = ['keep-going', 'no-keep-going', 'no-remedies', 'only', 'quick', 'strict', 'time', 'upgrade-from'].find((name) =>
+  const given = ['accept', 'keep-going', 'no-keep-going', 'no-remedies', 'only', 'quick', 'strict', 'time', 'upgrade-from'].find((name) =>
     args.has(name),
   );
   const option = args.text('until') === 'covered' ? 'until covered' : given;

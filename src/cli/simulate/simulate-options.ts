@@ -3,7 +3,7 @@ import { allProgramFaults } from '../../services/definition/index.ts';
 import { PROGRAM_SEEDS } from '../../services/simulated-runner/index.ts';
 import { huntBudget } from '../../simulator/index.ts';
 import { faultKinds } from '../../verdicts/scenario/index.ts';
-import { pullRequestOptions, quickOption } from '../findings/search-options.ts';
+import { acceptOption, pullRequestOptions, quickOption } from '../findings/search-options.ts';
 import type { Option, OptionGroup } from '../shell/verb.ts';
 import { COVERAGE_LIMIT_MS } from './program-options.ts';
 import { DEFAULT_LIMIT_MS, LAST_SEED } from './seeds-asked.ts';
@@ -30,6 +30,7 @@ const ofOperations: readonly Option[] = [
     excludes: ['seed', 'seeds', 'shard'],
     summary: 'repeat one finding or item to review of the comparison with serial runs, or check its fix; runs no seeds',
   },
+  acceptOption,
   {
     name: 'upgrade-from',
     kind: 'text',

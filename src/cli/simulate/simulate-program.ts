@@ -29,6 +29,7 @@ import type { PrintedFindings } from '../findings/printed-findings.ts';
 import { checkOutputFiles, withPullRequestOutputs } from '../findings/pull-request/outputs.ts';
 import { namesInArguments, redactedIo } from '../findings/redacted-io.ts';
 import { renderFiles, showReport } from '../findings/render.ts';
+import { withAccepted } from '../findings/search-options.ts';
 import { estimateTimeLeft } from '../findings/time-estimate.ts';
 import { limitCommand, shareTime } from '../findings/time-limit.ts';
 import { type Arguments, usageError } from '../shell/arguments.ts';
@@ -39,7 +40,7 @@ import { commandLine } from '../shell/rerun.ts';
 import { deliverReport } from '../shell/supervision/handover.ts';
 import type { Io } from '../shell/verb.ts';
 import { ExperimentThreadPool } from './experiment-threads.ts';
-import { simulateCommand } from './program-commands.ts';
+import { rerunCommandOf, simulateCommand } from './program-commands.ts';
 import { type SearchAsked, searchAsked } from './program-options.ts';
 import { refuseRollouts, searchAtQueue } from './program-queue.ts';
 import { seedsInThreads } from './program-threads.ts';
@@ -74,7 +75,7 @@ export async function simulateProgram(file: string, exported: unknown, given: Pr
         args,
         safeIo,
       );
-    return await search(file, () => load(exported, releaseAsked(args)), given, args, safeIo);
+    return await search(file, () => load(withAccepted(exported, args), releaseAsked(args)), given, args, safeIo);
   } catch (error) {
     throw redactError(error, redact);
   }
@@ -111,8 +112,7 @@ async function search(file: string, load: () => SearchedProgram, given: ProgramS
   const nodes = args.integer('nodes');
   const faults = args.text('faults') === 'all' ? applicableFaults(simulated, nodes) : given.faults;
   const options = { faults, nodes, jitter: args.has('jitter'), keepGoing, strict: args.has('strict') };
-  const rerunOf = ({ origin, name, failure }: Finding): string =>
-    commandLine(simulateCommand({ file, simulated, args }, origin === 'seed' ? { seed: failure.seed } : { only: name }));
+  const rerunOf = (finding: Finding): string => commandLine(rerunCommandOf({ file, simulated, args }, finding));
   const finishedWith = (searched: JudgedProgram): FinishedSearch => {
     const seconds = (io.nowMs() - startMs) / 1000;
     return { file, simulated, searched, keepGoing, seconds, endMs, args, io, rerunOf };
@@ -138,6 +138,8 @@ async function search(file: string, load: () => SearchedProgram, given: ProgramS
       report.handOver(finishedWith(sofar));
     },
     async onConfirmed(finding, sofar) {
+      // Other findings than that of `--only` wait for its answer.
+      if (finding.isOtherRace) return;
       const pausedMs = io.nowMs();
       await report.print(finishedWith(sofar), finding);
       // Shrinking and explaining count only for `--time`.

@@ -12,7 +12,7 @@ const shareTable = (some: Tables, others: Tables): boolean => some?.some((table)
 const areCovered = (some: Tables, others: Tables): boolean =>
   some !== undefined && some.length > 0 && some.every((table) => others?.includes(table));
 
-/** Stays the same when the finding gets another name. */
+/** Stays the same when the finding changes. */
 export const causeKeyOf = (finding: DescribedFinding): string => finding.causeId ?? finding.name;
 
 /** Reports print each of these texts as one line. Returns the same object if none has a line break or a control character. */
@@ -34,6 +34,8 @@ export class FindingList<Listed extends DescribedFinding & { readonly origin?: '
   readonly #findings = new Map<string, Listed>();
   readonly #review = new Map<string, ReviewItem>();
   readonly #accepted = new Map<string, string>();
+  /** With all aliases. */
+  readonly #acceptedNames = new Set<string>();
   /** Of the deadlocks that are findings of the comparison, also accepted ones. */
   readonly #comparedTables: string[] = [];
   /** Of all deadlocks that were added, also accepted ones and those to review. */
@@ -98,9 +100,11 @@ export class FindingList<Listed extends DescribedFinding & { readonly origin?: '
     const reason = reasons.find((each) => each !== undefined);
     if (reason === undefined) return false;
     const differsInSuffix = (a: string, b: string): boolean => a.startsWith(`${b}:`) || b.startsWith(`${a}:`);
-    for (const [i, each] of names.entries())
-      if (reasons[i] !== undefined || !names.slice(0, i).some((other) => differsInSuffix(each, other)))
+    for (const [i, each] of names.entries()) {
+      this.#acceptedNames.add(each);
+      if (Object.hasOwn(this.#accept, each) || !names.slice(0, i).some((other) => differsInSuffix(each, other)))
         this.#accepted.set(each, reasons[i] ?? reason);
+    }
     return true;
   }
 
@@ -114,10 +118,12 @@ export class FindingList<Listed extends DescribedFinding & { readonly origin?: '
     return this.#findings.size === 0;
   }
 
-  /** Wrong data first and rows of a log last, and otherwise in the order in which they were found. */
+  /** The finding of `only` first, then wrong data, and rows of a log last. Otherwise they are in the order in which they were found. */
   get sorted(): readonly Listed[] {
     const rankOf = ({ kind, isOnlyInLog }: Listed): number => (isOnlyInLog ? findingKinds.length : findingKinds.indexOf(kind));
-    return [...this.#findings.values()].sort((a, b) => rankOf(a) - rankOf(b));
+    return [...this.#findings.values()].sort(
+      (a, b) => Number(a.isOtherRace === true) - Number(b.isOtherRace === true) || rankOf(a) - rankOf(b),
+    );
   }
 
   get accepted(): readonly AcceptedFinding[] {
@@ -125,6 +131,6 @@ export class FindingList<Listed extends DescribedFinding & { readonly origin?: '
   }
 
   get acceptedNotSeen(): readonly string[] {
-    return unusedEntries(this.#accept, [...this.#accepted.keys()]);
+    return unusedEntries(this.#accept, [...this.#acceptedNames]);
   }
 }

@@ -2,6 +2,6 @@ export { causeLines, placesOfCause } from './cause-lines.ts';
 export { describeProgress, describeStop } from './coverage-lines.ts';
 export { causeKeyOf, FindingList } from './finding-list.ts';
 export type { AcceptedFinding, JudgedSearch, RolloutCoverage, SearchOutcome } from './outcome.ts';
-export { describeReviewItem, howToSettle, outcomeLines, reviewCount, reviewSection } from './outcome-lines.ts';
+export { answerLines, describeReviewItem, howToSettle, outcomeLines, reviewCount, reviewSection } from './outcome-lines.ts';
 export { remedyLines, sortRemedies } from './remedy-lines.ts';
 export { checkOnly, checkOperationCount, interruptionsOf } from './search-request.ts';

@@ -1,6 +1,6 @@
 /** The sentences about a search that the commands and `checkProgram` print. */
 import { oneLine, plural } from '../../verdicts/report/index.ts';
-import { headlineOf, type ReviewItem } from '../race-search/index.ts';
+import { type ComparisonResult, headlineOf, type ReviewItem } from '../race-search/index.ts';
 import { describeComparison } from './coverage-lines.ts';
 import type { RolloutCoverage, SearchOutcome } from './outcome.ts';
 
@@ -33,6 +33,13 @@ export function reviewSection({ review = [] }: SearchOutcome): readonly string[]
   return ['To review:', ...review.map((item) => `  ${describeReviewItem(item)}`), howToSettle('`strict: true`')];
 }
 
+/** Whether the finding of `only` is still there. Empty if no finding was asked for. */
+export function answerLines({ asked, gone }: Pick<ComparisonResult, 'asked' | 'gone'> = {}): readonly string[] {
+  if (gone !== undefined) return [`${gone.name} is gone: tried in ${plural(gone.orders, 'order')}`];
+  if (asked === undefined) return [];
+  return [asked.isFound ? `${asked.name} is still there` : `${asked.name} could not be checked`];
+}
+
 /** Everything but the findings and the items to review. */
 export function outcomeLines({
   findings,
@@ -50,9 +57,8 @@ export function outcomeLines({
     ...(comparison?.gaps ?? []).map((gap) => `not compared: ${gap}`),
     ...(left.length === 0 ? [] : [`not covered yet: ${left.join(', ')}`]),
   ];
-  const gone = comparison?.gone;
   return [
-    ...(gone === undefined ? [] : [`${gone.name} is gone: tried in ${plural(gone.orders, 'order')}`]),
+    ...answerLines(comparison),
     ...unconfirmed.map(({ finding: { name, summary, failure }, reason }) =>
       [`seen in seed ${failure.seed}, but not confirmed: ${name}: ${summary}`, ...(findings.length > 0 ? [reason] : [])].join('; '),
     ),

@@ -1,4 +1,5 @@
 /** Matches the names of findings with the entries of `accept`, in which `*` stands for any text. So does `[redacted]` in a name that was printed. */
+import { type DescribedFinding, exactNameOf, withAliases } from './finding.ts';
 
 /** The user's reasons, by the names of findings. */
 export type Accept = { readonly [name: string]: string };
@@ -21,6 +22,14 @@ export function acceptedReason(accept: Accept, name: string): string | undefined
 /** The entries that match none of the names. */
 export const unusedEntries = (accept: Accept, names: readonly string[]): readonly string[] =>
   Object.keys(accept).filter((entry) => !names.some((name) => matchesPattern(entry, name)));
+
+/** A sentence for each of these names that several findings have. */
+export function describeSharedNames(names: readonly string[], findings: readonly DescribedFinding[]): readonly string[] {
+  return [...new Set(names)].flatMap((name) => {
+    const covered = findings.filter((finding) => withAliases(finding).includes(name)).map(exactNameOf);
+    return covered.length < 2 ? [] : `${name} covers ${covered.length} causes. Their narrower names are ${covered.join(', ')}`;
+  });
+}
 
 /** The line that accepts a finding, to paste into the definition. */
 export const acceptLine = (name: string): string => `accept: { '${name.replace(/['\\]/g, '\\$&')}': 'your reason' }`;

@@ -4,7 +4,7 @@ import { hash } from 'node:crypto';
 import { plural } from '../../verdicts/report/index.ts';
 import type { Experiment, ExperimentWorker, Runner, Work } from '../experiments/index.ts';
 import { describeReplayFailures } from '../experiments/index.ts';
-import { acceptedReason } from './acceptance.ts';
+import { acceptedReason, describeSharedNames } from './acceptance.ts';
 import { Effects } from './effects/effects.ts';
 import { labelOf, labelOfExperiment } from './finding.ts';
 import type { Knowledge } from './judge.ts';
@@ -138,8 +138,10 @@ export class Comparison {
     if (!hasEndedRounds && !isQuick && left.length > 0) left.push('all later experiments');
     const isComplete = !isQuick && this.#order.isSurveyed && left.length === 0 && this.#request.only === undefined;
     const withHeldJobs = new Set(this.#order.isQuick ? this.#survey.operationsWithHeldJobs : []);
+    const findings = this.#units.findings.all;
+    const namesInUse = [...Object.keys(this.#program.accept), this.#request.only ?? '', ...findings.map(({ name }) => name)];
     return {
-      findings: this.#units.findings.all,
+      findings,
       review: this.#units.findings.review,
       coverage,
       left: this.#hasAnswer ? [] : !this.#order.isSurveyed && left.length === 0 ? [isQuick ? 'the end of the rounds' : 'all pairs'] : left,
@@ -178,7 +180,10 @@ export class Comparison {
           : []),
       ],
       generalLimits: this.#generalLimits,
-      notes: isComplete ? unusedPatterns.map((pattern) => `\`ignore\` has ${JSON.stringify(pattern)}, which matched nothing`) : [],
+      notes: [
+        ...describeSharedNames(namesInUse, findings),
+        ...(isComplete ? unusedPatterns.map((pattern) => `\`ignore\` has ${JSON.stringify(pattern)}, which matched nothing`) : []),
+      ],
     };
   }
 

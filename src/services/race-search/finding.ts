@@ -38,9 +38,15 @@ export interface DescribedFinding {
   readonly cause?: Cause;
   /** The best comes first. */
   readonly remedies?: readonly Remedy[];
-  /** The names that the same cause has with other operations. `accept` and `--only` take them too. */
+  /** Its broader and narrower names, and those that the same cause has with other operations. `accept` and `--only` take them too. */
   readonly aliases?: readonly string[];
-  /** @internal The name that it has without its cause, as in earlier releases. Absent: the same. */
+  /** @internal Present if a later finding shares its name. Commands and `accept` then need this narrower name. */
+  readonly exactName?: string;
+  /** @internal `only` asks for another finding. */
+  readonly isOtherRace?: boolean;
+  /** @internal It may be the finding of `only` after a change of the code. */
+  readonly resemblesAsked?: boolean;
+  /** @internal Its name in earlier releases. Absent: the same. */
   readonly releasedName?: string;
   /** @internal Its only damage is in new rows that no statement was seen to read. */
   readonly isOnlyInLog?: boolean;
@@ -86,6 +92,11 @@ export interface Evidence {
 export interface ComparisonFinding extends DescribedFinding {
   readonly evidence: Evidence;
 }
+
+/** The name for commands and for `accept`. */
+export const exactNameOf = ({ name, exactName = name }: DescribedFinding): string => exactName;
+
+export const withAliases = ({ name, aliases = [] }: Pick<DescribedFinding, 'name' | 'aliases'>): readonly string[] => [name, ...aliases];
 
 export const headlineOf = ({ harm, summary }: Pick<DescribedFinding, 'harm' | 'summary'>): string => harm ?? summary;
 

@@ -4,7 +4,16 @@ export type { Refusal } from '../experiments/index.ts';
 export { acceptedReason, acceptLine, matchesPattern, unusedEntries } from './acceptance.ts';
 export { Comparison } from './comparison.ts';
 export { EXCUSES } from './excuses/table.ts';
-export { type ComparisonFinding, type DescribedFinding, findingKinds, hasPendingRemedy, headlineOf, type ReviewItem } from './finding.ts';
+export {
+  type ComparisonFinding,
+  type DescribedFinding,
+  exactNameOf,
+  findingKinds,
+  hasPendingRemedy,
+  headlineOf,
+  type ReviewItem,
+  withAliases,
+} from './finding.ts';
 export { crashName, joinName, nameWords } from './name-words.ts';
 export { parseFindingName } from './order/named-finding.ts';
 export type { Extent } from './order/search-order.ts';

@@ -56,7 +56,7 @@ export interface ComparisonOptions {
   readonly strict?: boolean | undefined;
   /** For tests of the reduction. `none` also runs what commutes, and `strongest` leaves the blind search out however few the pairs are. */
   readonly reduction?: 'none' | 'strongest' | undefined;
-  /** Called for each finding, also for an accepted one, as soon as it is confirmed, and again when it gets another name. */
+  /** Called for each finding, also for an accepted one, as soon as it is confirmed, and again when it changes. */
   onFinding?(finding: ComparisonFinding): void;
 }
 
@@ -65,7 +65,9 @@ export interface ComparisonResult<Finding = ComparisonFinding> {
   readonly findings: readonly Finding[];
   /** With the accepted items. */
   readonly review?: readonly ReviewItem[];
-  /** Present if the finding of `only` is fixed: its operations work, and none of their `orders` gave any finding. */
+  /** Present if `only` names a finding or an item to review. `isFound`: it has come again. */
+  readonly asked?: { readonly name: string; readonly isFound: boolean } | undefined;
+  /** Present if the finding of `only` is fixed: its operations work, and none of their `orders` gave it. They may have given other findings. */
   readonly gone?: { readonly name: string; readonly orders: number } | undefined;
   readonly coverage: ComparisonCoverage;
   /** On real processes: the experiments that tried remedies, which `coverage` does not count. */

@@ -7,7 +7,7 @@ import type { CaseContext } from './cases/context.ts';
 import { Findings } from './causes/findings.ts';
 import { deadlockTablesIn } from './deadlocks.ts';
 import { Examiner, findingOfBreakdown, isOfData } from './examiner.ts';
-import { labelOf, nameOf } from './finding.ts';
+import { labelOf, nameOf, withAliases } from './finding.ts';
 import type { Knowledge, Objection } from './judge.ts';
 import { lockFailureIn } from './locked-database.ts';
 import { crashName } from './name-words.ts';
@@ -51,7 +51,7 @@ export interface Manner {
 /** What is known of the unit that is being tried. */
 interface UnitState extends Manner {
   readonly label: string;
-  /** It has a finding that the definition does not accept. */
+  /** It has an open finding. */
   hasFinding: boolean;
   /** Wrong answers and errors. They are examined last, because wrong data would probably be their cause. */
   readonly lesser: Objection[];
@@ -114,7 +114,7 @@ export class UnitRunner {
   readonly #fixCheck: FixCheck | null;
   /** The keys of the units that are done. */
   readonly #compared = new Set<string | null>();
-  /** The labels of the units that have a finding, also an accepted one. */
+  /** The labels of the units that have an open finding. */
   readonly #racing = new Set<string>();
   /** The names of the findings to which each objection has led. A unit that was brought forward meets its objections again. */
   readonly #examined = new Map<string, readonly string[]>();
@@ -138,7 +138,7 @@ export class UnitRunner {
     this.#runner = survey.runner;
     this.#knowledge = survey.knowledge;
     this.#examiner = new Examiner(survey.knowledge);
-    this.findings = new Findings(survey, this.#examiner, request);
+    this.findings = new Findings(survey, this.#examiner, request, fixCheck?.namesFinding === false ? undefined : request.only);
   }
 
   get hasToStop(): boolean {
@@ -150,7 +150,7 @@ export class UnitRunner {
   }
 
   get notTested(): readonly string[] {
-    const reported = new Set(this.findings.all.flatMap(({ name, aliases = [] }) => [name, ...aliases]));
+    const reported = new Set(this.findings.all.flatMap(withAliases));
     const namedReads = [...this.#survey.profiles.values()].flatMap((profile) => profile.namedReads ?? []);
     const missed = this.#missedAims.size + this.#missedElsewhere;
     return [
@@ -168,9 +168,10 @@ export class UnitRunner {
     ];
   }
 
-  /** The finding that the user asks for must not pass while it is in doubt. */
+  /** The finding that the user asks for must not pass while it is in doubt. A doubt has no cause yet, so it may be named after any table. */
   get doubtsAboutOnly(): readonly string[] {
-    const isAskedFor = ([name]: readonly [string, string]): boolean => `${this.#request.only}:`.startsWith(`${name}:`);
+    const isAskedFor = ([name]: readonly [string, string]): boolean =>
+      `${this.#request.only}:`.startsWith(`${name.split(':', 2).join(':')}:`);
     return this.hasToStop
       ? []
       : [...this.#examiner.unconfirmed].filter(isAskedFor).map(([name, why]) => `there is doubt about ${name}, ${why}`);
@@ -243,13 +244,13 @@ export class UnitRunner {
    */
   *merge(unit: Unit, report: UnitReport | null): Work<void> {
     if (report === null || this.#fixCheck !== null || this.skips(unit)) return void (yield* this.compare(unit));
-    for (const { text, crash } of report.gaps) if (crash === null || !this.findings.has(crash)) this.gaps.add(text);
-    const isKnownCrash = (name: string): boolean => this.findings.has(name) && /^(crash|stays-down):/.test(name);
+    for (const { text, crash } of report.gaps) if (crash === null || !this.findings.hasBreakdown(crash)) this.gaps.add(text);
+    const isKnownCrash = (name: string): boolean => this.findings.hasBreakdown(name) && /^(crash|stays-down):/.test(name);
     if (!report.hasReview && report.findings.every(isKnownCrash)) return this.#adopt(unit, report);
     const { hasLeftOutCases } = yield* this.compare(unit);
     if (hasLeftOutCases === true || this.hasToStop || this.#racing.has(unit.label)) return;
     for (const name of report.findings)
-      if (!this.findings.all.some(({ name: own, aliases = [] }) => [own, ...aliases].includes(name)) && !this.#knowledge.isAccepted(name))
+      if (!this.findings.all.flatMap(withAliases).includes(name) && !this.#knowledge.isAccepted(name))
         this.gaps.add(`a worker found ${name}, which did not come again here`);
   }
 
@@ -339,20 +340,20 @@ export class UnitRunner {
     const key = JSON.stringify([objection.trial.experiment, objection.excuse, nameOf(objection)]);
     const names = this.#examined.get(key) ?? (yield* this.findings.examine(objection, state.mayWait));
     if (names.length > 0 || !this.findings.isWaitingFor(state.label)) this.#examined.set(key, names);
-    if (names.length > 0) this.#racing.add(state.label);
     state.hasFinding ||= names.some((name) => this.findings.isOpen(name));
+    if (state.hasFinding) this.#racing.add(state.label);
   }
 
   *#examineCrashes(): Work<void> {
     for (const { service, error, experiment } of this.#knowledge.outcomes.crashes.splice(0)) {
       const name = crashName(service, error);
-      if (this.findings.has(name) || this.#examinedCrashes.has(name + JSON.stringify(experiment))) continue;
+      if (this.findings.hasBreakdown(name) || this.#examinedCrashes.has(name + JSON.stringify(experiment))) continue;
       this.#examinedCrashes.add(name + JSON.stringify(experiment));
       const finding = yield* this.#examiner.confirmCrash(experiment);
       const gap = `a process that had served earlier experiments crashed (${error}), but a fresh one did not`;
       this.#crashOfGap.set(gap, name);
       if (finding !== null) this.findings.addBreakdown(finding);
-      if (this.findings.has(name)) this.gaps.delete(gap);
+      if (this.findings.hasBreakdown(name)) this.gaps.delete(gap);
       else if (!this.#knowledge.isAccepted(name)) this.gaps.add(gap);
     }
   }

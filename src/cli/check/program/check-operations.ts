@@ -12,6 +12,7 @@ import { announceEndOfRounds } from '../../findings/end-of-rounds.ts';
 import { PrintedFindings } from '../../findings/printed-findings.ts';
 import { checkOutputFiles } from '../../findings/pull-request/outputs.ts';
 import { namesInArguments, redactedIo } from '../../findings/redacted-io.ts';
+import { withAccepted } from '../../findings/search-options.ts';
 import { limitCommand, shareTime } from '../../findings/time-limit.ts';
 import type { Arguments } from '../../shell/arguments.ts';
 import { setLimitTimer } from '../../shell/duration.ts';
@@ -34,7 +35,7 @@ export async function checkOperations(file: string, exported: unknown, verb: Ver
   let redact = redactorFor(envFiles, args, io);
   try {
     const options = { databaseUrls: args.texts('database'), nodes: args.integer('nodes'), isFenced: !args.has('no-fence') };
-    const program = realProgramOf(exported, file, pathToFileURL(resolve(file)), options);
+    const program = realProgramOf(withAccepted(exported, args), file, pathToFileURL(resolve(file)), options);
     const names = publicNamesOf(program);
     names.add([...namesInArguments(args), ...program.services.map(({ name }) => name)]);
     redact = redactorFor([...envFiles, ...program.envFiles], args, io, names);

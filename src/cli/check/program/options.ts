@@ -2,7 +2,7 @@
 import { allProgramFaults, type ProgramFault } from '../../../services/definition/index.ts';
 import type { Interruption } from '../../../services/experiments/index.ts';
 import { interruptionsOf } from '../../../services/findings/index.ts';
-import { databaseOption, faultsAsked, pullRequestOptions, quickOption, untilMs } from '../../findings/search-options.ts';
+import { acceptOption, databaseOption, faultsAsked, pullRequestOptions, quickOption, untilMs } from '../../findings/search-options.ts';
 import { type Arguments, usageError } from '../../shell/arguments.ts';
 import { parseTime } from '../../shell/duration.ts';
 import { type Command, commandLine } from '../../shell/rerun.ts';
@@ -34,6 +34,7 @@ export const programOptions: readonly Option[] = [
   { name: 'no-remedies', kind: 'flag', summary: 'propose remedies without trying them' },
   { name: 'strict', kind: 'flag', summary: 'report what would be listed under "To review" as findings' },
   { name: 'only', kind: 'text', value: 'NAME', summary: 'repeat one finding or item to review, or check its fix' },
+  acceptOption,
   { name: 'verbose', kind: 'flag', summary: 'show the whole timeline of each finding' },
   databaseOption,
   {
@@ -121,6 +122,7 @@ export const checkCommand = (file: string, args: Arguments, options: Command['op
   options: {
     database: args.texts('database').map(withoutPassword),
     ...options,
+    accept: options.only === undefined ? undefined : args.texts('accept'),
     nodes: args.integer('nodes'),
     faults: args.text('faults'),
     strict: args.has('strict'),

@@ -5,7 +5,7 @@ import { conclude } from '../../../verdicts/checkers/index.ts';
 
 export interface Circumstances {
   readonly keepGoing: boolean;
-  /** The value of `--only`. The search ends at that finding, also if it is accepted. */
+  /** The value of `--only`, with which another finding does not end the search. */
   readonly only?: string | undefined;
   /** What the definition or the options ask for, and real processes cannot do. */
   readonly notTested: readonly string[];
@@ -28,8 +28,8 @@ export function judgeResult(
   for (const finding of comparison?.findings ?? []) list.add(finding);
   for (const item of comparison?.review ?? []) list.addToReview(item);
   const notReached = comparison?.left ?? ['all operations'];
-  const hasOnly = comparison?.findings.some(({ name, aliases = [] }) => [name, ...aliases].some((each) => each === only));
-  const left = hasOnly || (!keepGoing && !list.isEmpty) ? [] : notReached;
+  const hasEnded = only === undefined ? !keepGoing && !list.isEmpty : list.sorted.some(({ isOtherRace }) => !isOtherRace) && !keepGoing;
+  const left = hasEnded ? [] : notReached;
   const gaps = [
     ...(isInterrupted && left.length > 0 ? ['interrupted'] : []),
     ...(comparison?.gaps ?? []),

@@ -2,6 +2,7 @@
 
 import { redactValue } from '../../../services/definition/index.ts';
 import type { JudgedSearch } from '../../../services/findings/index.ts';
+import { exactNameOf } from '../../../services/race-search/index.ts';
 import type { RealFinding } from '../../../services/real-runner/index.ts';
 import { exitCodeOf, oneLine, plural } from '../../../verdicts/report/index.ts';
 import { terminalLayout } from '../../findings/finding-layout.ts';
@@ -60,7 +61,11 @@ function reportOf(check: FinishedCheck): Report {
   const only = args.text('only');
   const isIncomplete = judged.left.length > 0;
   const findings = judged.findings.map((finding) =>
-    reportedFinding(finding, commandWith(file, args, { only: finding.name }), checkCommand(file, args, { only: redact(finding.name) })),
+    reportedFinding(
+      finding,
+      commandWith(file, args, { only: exactNameOf(finding) }),
+      checkCommand(file, args, { only: redact(exactNameOf(finding)) }),
+    ),
   );
   return {
     ...check,
@@ -88,11 +93,12 @@ export function reportSoFar(given: FinishedCheck, io: Io): void {
   const check = sanitize(given);
   const { judged, printed, args } = check;
   const layout = terminalLayout(io, args, true);
-  const fresh = judged.findings.filter((finding) => !printed.has(finding));
+  // Other findings than that of `--only` wait for its answer.
+  const fresh = judged.findings.filter((finding) => !printed.has(finding) && !finding.isOtherRace);
   const output = recordOutput(io, (early) => {
     for (const { name, isInTestProcess } of fresh)
       early.out(`found ${name} (serial comparison${isInTestProcess ? ", in the test's own process" : ''})`);
-    if (!args.has('json')) showUnprinted(early, reportOf(check), layout);
+    if (!args.has('json')) showUnprinted(early, reportOf({ ...check, judged: { ...judged, findings: fresh } }), layout);
   });
   for (const finding of fresh) printed.add(finding, layout);
   const rest = judged.findings.length === 0 ? null : renderReport(given, io);

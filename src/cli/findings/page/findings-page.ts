@@ -1,7 +1,7 @@
 /** The file of `--html` for a search of either runner. */
 import { type Redactor, redactValue } from '../../../services/definition/index.ts';
 import { type JudgedSearch, outcomeLines } from '../../../services/findings/index.ts';
-import { acceptLine, type DescribedFinding, headlineOf } from '../../../services/race-search/index.ts';
+import { acceptLine, type DescribedFinding, exactNameOf, headlineOf } from '../../../services/race-search/index.ts';
 import { oneLine, type PageFinding } from '../../../verdicts/report/index.ts';
 import { htmlFindings } from '../../../verdicts/report/node/index.ts';
 import type { PageRun, ReportedFinding } from '../report.ts';
@@ -16,7 +16,7 @@ export const shownFinding = ({ finding, seed, rerun, furtherCommands, pageRun }:
   commands: [
     { label: seed === null ? 'Again, or after a fix' : 'Again', text: rerun },
     ...furtherCommands,
-    ...(canAccept ? [{ label: 'If this is intended', text: acceptLine(finding.name) }] : []),
+    ...(canAccept ? [{ label: 'If this is intended', text: acceptLine(exactNameOf(finding)) }] : []),
   ],
   isOfSeed: seed !== null,
 });

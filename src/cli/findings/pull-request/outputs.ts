@@ -1,5 +1,6 @@
 /** Adds the outputs for a pull request to the report of `simulate` or `check`: SARIF, annotations, the job summary and the regression test. */
 import { resolve } from 'node:path';
+import { exactNameOf, withAliases } from '../../../services/race-search/index.ts';
 import { type Arguments, usageError } from '../../shell/arguments.ts';
 import { isOnGitHub } from '../../shell/github.ts';
 import { refuseUnwritable } from '../../shell/output-file.ts';
@@ -40,15 +41,26 @@ function annotationsOf({ title, verdict, gaps, findings }: SearchReport): readon
   }));
 }
 
-/** Each finding gets a test for each group of operations that shows it, and so does the finding of `--only` once it is fixed. */
+const operationsIn = (name: string): string | undefined => name.split(':')[1];
+
+/**
+ * Each finding gets a test for each group of operations that shows it, and so does the finding of `--only` once it is fixed.
+ * A test accepts the other findings of its operations, which have their own tests. A new finding still fails it.
+ */
 function addRegressionTest(report: PendingReport, { findings, only, judged, redact }: EndedSearch, path: string): PendingReport {
-  const cases = findings.flatMap(({ finding, fixCheck }) => [
-    { name: redact(finding.name), command: fixCheck },
-    ...(finding.namesOfOtherPairs ?? [])
-      .map(redact)
-      .map((name) => ({ name, command: { ...fixCheck, options: { ...fixCheck.options, only: name } } })),
-  ]);
-  if (only !== undefined && judged.result.verdict === 'pass') cases.push({ name: redact(String(only.options.only)), command: only });
+  const checks = findings.flatMap(({ finding, fixCheck }) =>
+    [exactNameOf(finding), ...(finding.namesOfOtherPairs ?? [])].map((name) => ({ name, fixCheck, aliases: withAliases(finding) })),
+  );
+  const name = String(only?.options.only);
+  const hasAnswer = judged.result.verdict === 'pass' || judged.comparison?.gone !== undefined;
+  if (only !== undefined && hasAnswer) checks.push({ name, fixCheck: only, aliases: [name] });
+  const cases = checks.map(({ name, fixCheck: { words, options }, aliases }) => {
+    if (options.only === undefined) return { name: redact(name), command: { words, options } };
+    const isOther = (other: string): boolean => ![...aliases, name].some((own) => `${own}:`.startsWith(`${other}:`));
+    const known = checks.map((check) => check.name).filter((other) => operationsIn(other) === operationsIn(name) && isOther(other));
+    const accept = [...new Set([...[options.accept ?? []].flat().map(String), ...known])].map(redact);
+    return { name: redact(name), command: { words, options: { ...options, only: redact(name), accept } } };
+  });
   const outputWith = (text: string): PendingReport['output'] => [...report.output, { stream: 'err', text }];
   if (cases.length === 0) return { ...report, output: outputWith(`No finding: ${path} was not written.`) };
   const { content, command } = renderRegressionTest(path, cases);

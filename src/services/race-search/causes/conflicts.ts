@@ -22,6 +22,8 @@ export interface Conflict {
   readonly objection: Objection;
   /** Absent if no cycle was found, and for deadlocks, futile waits, retries and redeliveries. */
   readonly cycle?: Suspect;
+  /** The first step of the cycle in a traced run, which has its source line. */
+  readonly site?: ServiceStep | undefined;
   /** Of a retry: the last write before the interruption. */
   readonly interrupted?: ServiceStep | undefined;
   /** The fields whose values differ, the places whose rows differ in number, and the errors. */
@@ -29,7 +31,7 @@ export interface Conflict {
 }
 
 /** What a known cause with an equal cycle has damaged. Undefined if there is no such cause. */
-type KnownDamage = (cycle: Cycle) => readonly string[] | undefined;
+type KnownDamage = (cycle: Suspect) => readonly string[] | undefined;
 
 const isOfPlace = (name: string, place: string): boolean => name === place || name.startsWith(`${place}.`) || name.startsWith(`${place} `);
 

@@ -2,10 +2,11 @@
 
 import { intersects } from '../../dependencies/index.ts';
 import type { Experiment, Work } from '../../experiments/index.ts';
+import { matchesPattern } from '../acceptance.ts';
 import { solosOf } from '../cases/context.ts';
 import { type Confirmation, type Examiner, type Verdict, verdictOf } from '../examiner.ts';
 import type { ExcuseId } from '../excuses/table.ts';
-import { type ComparisonFinding, labelOfExperiment, nameOf, type ReviewItem } from '../finding.ts';
+import { type ComparisonFinding, labelOfExperiment, nameOf, type ReviewItem, withAliases } from '../finding.ts';
 import type { Objection } from '../judge.ts';
 import { Advice } from '../remedies/advice.ts';
 import { diagnose } from '../remedies/diagnosis.ts';
@@ -15,6 +16,7 @@ import { holdsForRealCalls } from '../survey/second-guards.ts';
 import type { Survey } from '../survey/survey.ts';
 import type { OpenCycle } from '../variations/unprovoked.ts';
 import { Causes } from './causes.ts';
+import { CodeSites } from './code-sites.ts';
 import { type Conflict, conflictsOf } from './conflicts.ts';
 import { judgeWithJobs, mayLackJobs } from './jobs.ts';
 import { Review } from './review.ts';
@@ -23,10 +25,15 @@ import { type Sighted, Sightings } from './sightings.ts';
 const NOT_WAITED = 'It is not known whether the service mends this minutes later: the login of `prepare` had expired by then.';
 
 export class Findings {
+  /** The finding of `only` does not end the comparison yet, so that the other likely races of its pair are reported too. */
+  searchesPair = false;
+  /** The value of `only`, unless it selects just a pair. */
+  readonly #asked: string | undefined;
   readonly #survey: Survey;
   readonly #examiner: Examiner;
   readonly #options: ComparisonOptions;
   readonly #causes: Causes;
+  readonly #sites: CodeSites;
   readonly #review: Review;
   readonly #sightings: Sightings;
   /** The suspicions that lack only their sighting on new processes, each with the further experiments of its pair that were objected to. */
@@ -35,16 +42,13 @@ export class Findings {
   /** The state in which each finding was last handed over, in the order of their confirmation. */
   readonly #current = new Map<string, ComparisonFinding>();
 
-  constructor(survey: Survey, examiner: Examiner, options: ComparisonOptions) {
+  constructor(survey: Survey, examiner: Examiner, options: ComparisonOptions, asked: string | undefined) {
+    this.#asked = asked;
     this.#survey = survey;
     this.#examiner = examiner;
     this.#options = options;
-    this.#causes = new Causes({
-      timing: survey.timing,
-      only: options.only,
-      isAccepted: survey.knowledge.isAccepted,
-      knownSteps: () => [...survey.profiles.values()].flatMap(({ paths }) => paths.flat()),
-    });
+    this.#causes = new Causes(survey, asked);
+    this.#sites = new CodeSites(survey.knowledge);
     this.#sightings = new Sightings(survey.knowledge, examiner.unconfirmed);
     this.#review = new Review(survey.timing);
   }
@@ -56,7 +60,8 @@ export class Findings {
 
   /** Without the items that an open finding with the same operations and place already stands for. */
   get review(): readonly ReviewItem[] {
-    const isShown = ({ name, excuse }: ReviewItem): boolean => this.isOpen(name.slice(0, -excuse.length - 1));
+    const open = this.#causes.findings.filter((finding) => !this.#isAccepted(finding)).flatMap(withAliases);
+    const isShown = ({ name, excuse }: ReviewItem): boolean => name !== this.#asked && open.includes(name.slice(0, -excuse.length - 1));
     return this.#options.strict === true ? [] : this.#review.items.filter((item) => !isShown(item));
   }
 
@@ -67,34 +72,41 @@ export class Findings {
 
   get hasToStop(): boolean {
     const { keepGoing, only } = this.#options;
-    return only === undefined ? !keepGoing && this.all.some((finding) => !this.#isAccepted(finding)) : this.has(only);
+    if (only === undefined) return !keepGoing && this.all.some((finding) => !this.#isAccepted(finding));
+    // A finding that is accepted under another name does not answer for this name, which a further cause may have.
+    const isAnswer = (finding: ComparisonFinding): boolean =>
+      !finding.isOtherRace && (!this.#isAccepted(finding) || this.#survey.knowledge.isAccepted(only));
+    const isGuess = ({ name, causeId }: ComparisonFinding): boolean => causeId?.startsWith('review') === true && name !== only;
+    return this.#asked !== undefined && !this.searchesPair && this.all.some((finding) => isAnswer(finding) && !isGuess(finding));
   }
 
-  /** Whether a finding has that name or alias. The alias of a guess does not stand for a finding of the same name. */
-  has(wanted: string): boolean {
-    const findings = [...this.#breakdowns.values(), ...this.#causes.findings];
-    return this.all.some(({ name }) => name === wanted) || findings.some(({ aliases = [] }) => aliases.includes(wanted));
+  /** Whether a crash or another breakdown has that name. */
+  hasBreakdown(name: string): boolean {
+    return this.#breakdowns.has(name);
   }
 
-  /** Whether the user still has to deal with a finding of that name. */
+  /** Whether the finding of that name is neither accepted, nor another race than `only` asks for. Only such a finding saves experiments. */
   isOpen(name: string): boolean {
-    const { only = name } = this.#options;
-    const isNamed = ({ name: own, aliases = [] }: ComparisonFinding): boolean => [own, ...aliases].includes(name);
-    return only === name && this.#causes.findings.some((finding) => isNamed(finding) && !this.#isAccepted(finding));
+    return this.all.some((finding) => finding.name === name && !finding.isOtherRace && !this.#isAccepted(finding));
   }
 
   /** As in `CaseContext`. A race that only gives an error or a wrong answer may still damage data with other values. */
   blames({ label, read }: OpenCycle): boolean {
-    return this.#causes.findings.some(({ kind, name, aliases = [], evidence: { blamed } }) => {
-      const first = blamed?.first ?? blamed?.harmful;
-      if (kind !== 'race' || first === undefined || this.#options.only !== undefined) return false;
-      const isOfPair = [name, ...aliases].some((each) => each.split(':')[1] === label);
+    return this.#causes.findings.some((finding) => {
+      const first = finding.evidence.blamed?.first ?? finding.evidence.blamed?.harmful;
+      if (finding.kind !== 'race' || first === undefined || this.#options.only !== undefined) return false;
+      const isOfPair = withAliases(finding).some((each) => each.split(':')[1] === label);
       return isOfPair && intersects(first.reads, [read.data]);
     });
   }
 
-  #isAccepted({ name, aliases = [] }: ComparisonFinding): boolean {
-    return [name, ...aliases].some(this.#survey.knowledge.isAccepted);
+  #isAccepted(finding: ComparisonFinding): boolean {
+    return withAliases(finding).some(this.#survey.knowledge.isAccepted);
+  }
+
+  #isOtherRace(finding: ComparisonFinding): boolean {
+    const asked = this.#asked;
+    return asked !== undefined && !withAliases(finding).some((name) => matchesPattern(asked, name));
   }
 
   #leaderOf(label: string) {
@@ -112,7 +124,7 @@ export class Findings {
   }
 
   /**
-   * Returns the names under which the objection belongs to findings. Only a new cause costs further experiments. With `mayWait`, its
+   * Returns the names of the findings to which the objection belongs. Only a new cause costs further experiments. With `mayWait`, its
    * last sighting may be left to `confirmWaiting`.
    */
   *examine(screened: Objection, mayWait = false): Work<readonly string[]> {
@@ -159,7 +171,10 @@ export class Findings {
 
   *#conflictsOf(objection: Objection, mayProbe: boolean): Work<readonly Conflict[] | null> {
     if (objection.excuse !== undefined) return [];
-    return yield* conflictsOf(this.#survey, objection, (cycle) => this.#causes.damageOf(cycle), mayProbe);
+    const conflicts = yield* conflictsOf(this.#survey, objection, (cycle) => this.#causes.damageOf(cycle), mayProbe);
+    const located: Conflict[] = [];
+    for (const conflict of conflicts ?? []) located.push(yield* this.#sites.locate(conflict));
+    return conflicts && located;
   }
 
   /** Null if the objection has a cause that is not known yet. */
@@ -169,9 +184,9 @@ export class Findings {
     if (conflicts === null) return null;
     const isKnown = objection.excuse === undefined ? conflicts.every((each) => this.#causes.knows(each)) : this.#review.join(objection);
     if (!isKnown) return null;
-    for (const conflict of conflicts) this.#causes.join(conflict);
+    const names = conflicts.flatMap((conflict) => this.#causes.join(conflict) ?? []);
     this.#handOver();
-    return conflicts.map((conflict) => nameOf(conflict.objection));
+    return names;
   }
 
   *#confirm(suspicion: Objection, notes: readonly string[], mayWait: boolean, repeated?: Sighted): Work<readonly string[]> {
@@ -192,7 +207,7 @@ export class Findings {
 
   /**
    * A start may take as long as a whole round, so one start serves all suspicions that are waiting. With `onlyIfDue`, that happens when
-   * the first has waited as long as a start takes. `racing` gets the labels of the pairs with a finding.
+   * the first has waited as long as a start takes. `racing` gets the labels of the pairs with an open finding.
    */
   *confirmWaiting(onlyIfDue: boolean, racing: Set<string>): Work<void> {
     if (onlyIfDue && Date.now() < (this.#waiting[0]?.sinceMs ?? 0) + this.#sightings.startMs) return;
@@ -201,7 +216,7 @@ export class Findings {
       const { sinceMs, followers, ...sighted } = next;
       objected.push(...followers);
       const names = yield* this.#add(yield* this.#sightings.afterStart(sighted, hasStarted), []);
-      if (names.length > 0) racing.add(labelOfExperiment(sighted.objection.trial.experiment));
+      if (names.some((name) => this.isOpen(name))) racing.add(labelOfExperiment(sighted.objection.trial.experiment));
     }
     // The starting state may have been built again since, with other ids.
     for (const { trial, excuse } of objected)
@@ -215,9 +230,10 @@ export class Findings {
     const { objection } = confirmation;
     if (objection.excuse !== undefined) this.#review.add(confirmation, objection.excuse);
     const conflicts = (yield* this.#conflictsOf(objection, true)) ?? [];
-    for (const conflict of conflicts) this.#causes.add(yield* this.#adviseOn(conflict), confirmation, notes);
+    const names: string[] = [];
+    for (const conflict of conflicts) names.push(this.#causes.add(yield* this.#adviseOn(conflict), confirmation, notes));
     this.#handOver();
-    return conflicts.map((conflict) => nameOf(conflict.objection));
+    return names;
   }
 
   /** A redelivery has no runs of single calls. */
@@ -243,8 +259,9 @@ export class Findings {
   #handOver(): void {
     const doubts = this.#options.strict === true ? this.#review.findings : [];
     const stateOf = (finding?: ComparisonFinding): string =>
-      JSON.stringify([finding?.name, finding?.summary, finding?.aliases, finding?.remedies]);
-    for (const finding of [...this.#breakdowns.values(), ...this.#causes.findings, ...doubts]) {
+      JSON.stringify([finding?.name, finding?.exactName, finding?.resemblesAsked, finding?.summary, finding?.aliases, finding?.remedies]);
+    for (const found of [...this.#breakdowns.values(), ...this.#causes.findings, ...doubts]) {
+      const finding = this.#isOtherRace(found) ? { ...found, isOtherRace: true } : found;
       const key = finding.causeId ?? finding.name;
       if (stateOf(this.#current.get(key)) === stateOf(finding)) continue;
       this.#current.set(key, finding);

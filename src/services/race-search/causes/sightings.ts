@@ -19,6 +19,7 @@ export type Sighted = Confirmation & { readonly repeats: { readonly seen: number
 /** A new cause is repeated this often, the last time on newly started processes. */
 const REPEATS = 4;
 const TRIES_AFTER_START = 2;
+const NOT_YET = 'but not yet on newly started processes';
 /** They show, nine times out of ten, what a service does at random in one request out of ten. */
 const RUNS_AGAINST_CHANCE = 22;
 
@@ -79,7 +80,7 @@ export class Sightings {
 
   /** For the case that the search ends before `afterStart`. */
   noteWaiting({ objection, repeats }: Sighted): void {
-    this.#noteDoubt(objection, `${repeats.seen} times, but not yet on newly started processes`);
+    this.#noteDoubt(objection, `${repeats.seen} times, ${NOT_YET}`);
   }
 
   /** Step 4. With `hasJustStarted`, the processes have been started for another suspicion. */
@@ -96,7 +97,8 @@ export class Sightings {
       sightings++;
       // What only a first request writes is no damage.
       if (tries === 1 && !isStateful && !damage.every(isKnown)) continue;
-      this.#unconfirmed.delete(nameOf(suspicion));
+      // Any other doubt of that name may be about another cause.
+      if (this.#unconfirmed.get(nameOf(suspicion))?.includes(NOT_YET)) this.#unconfirmed.delete(nameOf(suspicion));
       return { objection, runId: undefined, repeats: { seen: sightings, tried: REPEATS + tries } };
     }
     return this.#noteDoubt(suspicion, `${seen} times, but not on newly started processes`);

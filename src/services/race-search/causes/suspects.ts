@@ -13,6 +13,7 @@ import {
   edgesOf,
   isWriting,
   overlapInTable,
+  type Use,
   usesOf,
 } from '../../dependencies/index.ts';
 import type { ServiceStep, Work } from '../../experiments/index.ts';
@@ -33,6 +34,8 @@ export interface Suspect extends Cycle {
   readonly hasDamage: boolean;
   /** The statements of the stale call from the beginning of the cycle to its end. */
   readonly window: string;
+  /** The statements at both ends of `opening` and of `closing`, each with the number of equal statements before it in its call. */
+  readonly positions: readonly string[];
 }
 
 /** The same for all values. A signature may be cut within a list of columns. */
@@ -116,6 +119,9 @@ export function* suspectsOf(survey: Survey, objection: Objection): Work<readonly
   const paths = pathsOf(survey, trial);
   const calls = new Map([...paths].flatMap(([call = '', path]) => path.map((step) => [step, call] as const)));
   const isOnDamage = isDamaged(objection);
+  const alikeInCall = groupBy(calls.keys(), (step) => `${calls.get(step)} ${statementOf(step)}`);
+  const positionOf = ({ step, call }: Use): string =>
+    `${alikeInCall.get(`${call} ${statementOf(step)}`)?.indexOf(step)} ${statementOf(step)}`;
   const criteria = new Map<Suspect, readonly (boolean | number)[]>();
   for (const [call, cycles] of groupBy(cyclesOf(edgesOf(usesOf(trial.outcome, calls))), ([{ from }]) => from.call)) {
     const serial = yield* serialRunEndingWith(survey, objection, call);
@@ -138,6 +144,7 @@ export function* suspectsOf(survey: Survey, objection: Objection): Work<readonly
         opening,
         closing,
         serial,
+        positions: [opening.from, opening.to, closing.from, closing.to].map(positionOf),
         window: [...new Set(between.map(statementOf))].join('\n'),
         hasDamage: hasDamage(opening) || (matters && hasDamage(closing)),
       };

@@ -1,6 +1,7 @@
 /**
  * Decides whether the finding of `only` is gone. That it did not come is not enough: an operation that fails or does nothing has no
  * races either. So its operations have to work, to have run in some order, and to still write the data that the finding is named after.
+ * Other findings of these operations do not matter, unless they may be the same finding with changed code.
  */
 
 import { plural } from '../../../verdicts/report/index.ts';
@@ -8,7 +9,8 @@ import { hasMissedAim } from '../../experiments/index.ts';
 import { matchesPattern } from '../acceptance.ts';
 import type { Trial } from '../effects/effects.ts';
 import { EXCUSES } from '../excuses/table.ts';
-import { type DescribedFinding, labelOf, placeInName, type ReviewItem } from '../finding.ts';
+import { type DescribedFinding, exactNameOf, labelOf, placeInName, type ReviewItem, withAliases } from '../finding.ts';
+import { isRead, mention } from '../remedies/statements.ts';
 import type { ComparisonResult } from '../result.ts';
 import type { Survey } from '../survey/survey.ts';
 import type { NamedFinding } from './named-finding.ts';
@@ -20,6 +22,8 @@ const SAFE_REQUEST = /^(GET|HEAD) /;
 /** A name that was printed may have `[redacted]` in place of a secret. */
 const beginsWith = (name: string, printed: string): boolean => matchesPattern(`${printed}:*`, `${name}:`);
 
+const placeOfData = (name: string): string => placeInName(name.slice(name.indexOf(' ') + 1));
+
 export class FixCheck {
   readonly #survey: Survey;
   readonly #named: NamedFinding;
@@ -29,6 +33,8 @@ export class FixCheck {
   readonly #places = new Set<string>();
   /** The operations that have sent another request than GET or HEAD. */
   readonly #meantToWrite = new Set<string>();
+  /** For the signature of each statement at which a hold was aimed: whether a call was ever held there. */
+  readonly #holds = new Map<string, boolean>();
 
   constructor(survey: Survey, named: NamedFinding) {
     this.#survey = survey;
@@ -45,12 +51,16 @@ export class FixCheck {
     const { calls, schedule, probes } = experiment;
     const isOfKind = kind === 'retry' || kind === 'redelivery' ? schedule.kind === kind : schedule.kind !== 'serial';
     const hasOperations = operations.every((name) => calls.some(({ operation }) => operation === name));
-    if (!isOfKind || !hasOperations || hasMissedAim(experiment, outcome)) return;
+    if (!isOfKind || !hasOperations) return;
+    const hasRun = !hasMissedAim(experiment, outcome) && !this.#survey.knowledge.outcomes.hasLostLogin(outcome);
+    if (schedule.kind === 'overlap')
+      this.#holds.set(schedule.hold.aim.signature, hasRun || this.#holds.get(schedule.hold.aim.signature) === true);
+    if (!hasRun) return;
     this.#orders.add(JSON.stringify(experiment));
     const written = outcome.steps.flatMap(({ writes, hasChangedNothing }) => (hasChangedNothing ? [] : writes));
     const places = [
       ...this.#survey.knowledge.effects.factsOf({ outcome }).map(({ place }) => place),
-      ...written.map((name) => name.slice(name.indexOf(' ') + 1)),
+      ...written.map(placeOfData),
       ...probes.map(({ operation }) => operation),
     ];
     for (const place of places) this.#places.add(placeInName(place));
@@ -60,24 +70,41 @@ export class FixCheck {
     }
   }
 
-  /** If the comparison has ended without the finding, adds that it is gone, or why that is not known. */
+  /** Adds whether the finding has come again. If it has not, adds that it is gone, or why that is not known. */
   conclude(result: ComparisonResult): ComparisonResult {
     const { name } = this.#named;
     const { findings, review = [], left, gaps } = result;
-    const namesOf = (seen: ReviewItem | DescribedFinding): readonly string[] => [seen.name, ...(seen.aliases ?? [])];
-    const hasCome = [...findings, ...review].flatMap(namesOf).some((each) => beginsWith(each, name));
-    const hasOther = findings.some((finding) => !namesOf(finding).some(this.#survey.knowledge.isAccepted));
-    const isRemnant = (item: ReviewItem): boolean =>
-      !namesOf(item).some(this.#survey.knowledge.isAccepted) &&
-      (item.excuse === 'server-error' || namesOf(item).some((each) => beginsWith(each, name)));
-    const asksForFinding = this.#namesData && !Object.hasOwn(EXCUSES, name.split(':').at(-1) as string);
-    const remnant = asksForFinding && findings.length === 0 ? review.find(isRemnant) : undefined;
-    if ((hasCome && remnant === undefined) || hasOther || left.length > 0 || gaps.length > 0) return result;
-    const doubt = remnant === undefined ? this.#findDoubt() : `${remnant.name} is left to review: mend that, or accept it`;
+    const isAccepted = (seen: ReviewItem | DescribedFinding): boolean => withAliases(seen).some(this.#survey.knowledge.isAccepted);
+    const isFound = findings.some(({ isOtherRace }) => !isOtherRace) || review.some((item) => this.#isAskedItem(item));
+    const answered = this.namesFinding ? { ...result, asked: { name, isFound } } : result;
+    if (isFound || left.length > 0 || gaps.length > 0) return answered;
+    // A finding that is accepted under its own name is known to be another finding.
+    const twin = findings.find((each) => each.resemblesAsked && (!isAccepted(each) || this.#survey.knowledge.isAccepted(name)));
+    const remnant = review.find((item) => this.#isRemnant(item) && !isAccepted(item));
+    const doubt =
+      (twin && `${twin.name} does the same harm with a similar read. If that is another race, add --accept ${exactNameOf(twin)}`) ??
+      (remnant && `${remnant.name} is left to review: mend that, or accept it`) ??
+      this.#findDoubt();
+    if (doubt !== null) return { ...answered, gaps: [`it is not known whether ${name} is fixed, because ${doubt}`] };
+    if (this.namesFinding) return { ...answered, gone: { name, orders: this.#orders.size } };
     const note = `${labelOf(this.#named.operations)} gave no finding in ${plural(this.#orders.size, 'order')}`;
-    if (doubt === null && !this.namesFinding) return { ...result, notes: [...result.notes, note] };
-    if (doubt === null) return { ...result, gone: { name, orders: this.#orders.size } };
-    return { ...result, gaps: [`it is not known whether ${name} is fixed, because ${doubt}`] };
+    return { ...result, notes: [...result.notes, note] };
+  }
+
+  get #asksForItem(): boolean {
+    return Object.hasOwn(EXCUSES, this.#named.name.split(':').at(-1) as string);
+  }
+
+  /** An item does not stand for the finding that has its operations and data. */
+  #isAskedItem(item: ReviewItem): boolean {
+    return (this.#asksForItem || !this.#namesData) && withAliases(item).some((each) => beginsWith(each, this.#named.name));
+  }
+
+  /** Whether the item may be what is left of the finding. */
+  #isRemnant(item: ReviewItem): boolean {
+    const { name } = this.#named;
+    const isRelated = withAliases(item).some((each) => beginsWith(each, name) || beginsWith(name, each));
+    return !this.#asksForItem && (isRelated || (this.#namesData && item.excuse === 'server-error'));
   }
 
   #findDoubt(): string | null {
@@ -91,8 +118,12 @@ export class FixCheck {
     if (idle !== undefined && profiles.get(idle)?.paths.flat().length === 0) return `${idle} does nothing`;
     if (idle !== undefined && (kind === 'error' || this.#namesData)) return `${idle} changes nothing. ${ifIntended}`;
     if (this.#orders.size === 0) return this.#describeNoOrders(label);
-    const isWritten = [...this.#places].some((place) => `${suffix}:`.startsWith(`${place}:`) || beginsWith(place, suffix));
-    return this.#namesData && !isWritten ? `${label} did not write to ${suffix}. ${ifIntended}` : null;
+    const isNamed = (place: string): boolean => beginsWith(suffix, place) || beginsWith(place, suffix);
+    if (this.#namesData && ![...this.#places].some(isNamed)) return `${label} did not write to ${suffix}. ${ifIntended}`;
+    const steps = this.#survey.profilesOf(operations).flatMap(({ paths }) => paths.flat());
+    const reads = steps.filter((step) => isRead(step) && step.reads.map(placeOfData).some(isNamed));
+    const missed = reads.find(({ signature }) => this.#holds.get(signature) === false);
+    return missed === undefined ? null : `no call could be held at ${mention(missed)}`;
   }
 
   /** A finding may also be named after an excuse, or after the operation whose answer is wrong. */

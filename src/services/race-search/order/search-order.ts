@@ -92,6 +92,7 @@ export class SearchOrder {
       extent !== 'survey' &&
       comparesRaces(program) &&
       (askedFor === null || (survey.starts.recorded !== undefined && labelOf(pair) === labelOf(askedFor.operations)));
+    runner.findings.searchesPair = request.keepGoing && askedFor !== null && askedFor.operations.length > 1;
     this.rounds = new QuickRounds(survey, runner, isWanted);
     this.#add(STAGE.start, () => this.#start());
     this.#open(STAGE.handWritten, () => this.#addSteps(STAGE.handWritten, searchNeeds(survey, survey.handWritten)));
@@ -180,6 +181,7 @@ export class SearchOrder {
       for (const name of this.#named) yield* watchOperation(survey, name, 'long');
       for (const name of this.#named) yield* learn(survey, name);
       for (const unit of this.#list()) if (unit.isNamed === true) yield* this.#runner.compareEarly(unit);
+      this.#runner.findings.searchesPair = false;
       if (this.#runner.hasToStop) return;
     }
     survey.forgetProfiles();
@@ -230,6 +232,7 @@ export class SearchOrder {
     const survey = this.#survey;
     yield* this.#runner.confirmWaiting();
     this.hasEndedRounds = true;
+    this.#runner.findings.searchesPair = false;
     this.isSurveyed = this.isQuick;
     if (survey.knowledge.isRealTime && !survey.starts.recorded?.isForwardOnly) this.#add(STAGE.lapses, () => findLapses(survey), true);
     if (this.isQuick) return;

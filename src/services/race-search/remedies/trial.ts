@@ -23,6 +23,7 @@ import {
 } from '../../experiments/index.ts';
 import { type CaseContext, mergeActions, needsOf } from '../cases/context.ts';
 import { overlapCases } from '../cases/pair-cases.ts';
+import { type Conflict, conflictsOf } from '../causes/conflicts.ts';
 import { damageIn, damageOf } from '../causes/damage.ts';
 import { deadlockIn } from '../deadlocks.ts';
 import { isEmpty } from '../effects/difference.ts';
@@ -102,7 +103,7 @@ export class RemedyTrial {
     this.#survey = survey;
     this.#examiner = new Examiner(survey.knowledge);
     this.#advice = advice;
-    this.#others = all.filter((other) => other !== advice && labelOf(other) === labelOf(advice));
+    this.#others = all.filter((other) => other !== advice && (labelOf(other) === labelOf(advice) || other.related.has(labelOf(advice))));
     this.#usualErrors = new Set(errorCodesIn({ steps: [...paths, ...advice.conflict.objection.order.outcome.steps] }));
   }
 
@@ -383,7 +384,8 @@ export class RemedyTrial {
     const stuck = outcome.answers.find(({ error }) => error === 'LC_TIMEOUT');
     if (stuck !== undefined && !isControl) throw new Ending('fails', `with it, ${operationOf(experiment, stuck)} gets no answer`);
     for (const objection of (yield* this.#examiner.judge(experiment)).verdict)
-      if (!isControl || damageOf(objection).some((name) => this.#advice.conflict.damage.includes(name))) this.#weigh(objection, isDecisive);
+      if (!isControl || damageOf(objection).some((name) => this.#advice.conflict.damage.includes(name)))
+        yield* this.#weigh(objection, isDecisive);
     // An error that the same calls get one after the other is not that of a loser.
     if (errors.length > 0 && this.#patch?.kind === 'migration') yield* this.#runSerially(serialPairOf(experiment));
     // The simulator does not see SQLite's errors.
@@ -393,19 +395,27 @@ export class RemedyTrial {
     return outcome;
   }
 
-  #isOfOtherFinding(objection: Objection): boolean {
+  *#isOfOtherFinding(objection: Objection): Work<boolean> {
     const own = this.#advice.conflict;
     const others = this.#others.map(({ conflict }) => conflict);
     const hasName = (conflict: typeof own): boolean => nameOf(withoutFocus(conflict.objection)) === nameOf(objection);
     if (objection.kind !== 'effects') return !hasName(own) && others.some(hasName);
     const damage = damageIn(objection.difference);
-    return damage.length > 0 && damage.every((name) => !own.damage.includes(name) && others.some((other) => other.damage.includes(name)));
+    if (damage.length === 0 || !damage.every((name) => others.some((other) => other.damage.includes(name)))) return false;
+    if (!damage.some((name) => own.damage.includes(name))) return true;
+    // Both findings do this damage, so the stale read decides.
+    const conflicts = (yield* conflictsOf(this.#survey, objection, () => undefined, true)) ?? [];
+    const hasOtherRead = ({ cycle }: Conflict): boolean =>
+      cycle !== undefined &&
+      others.some((other) => other.cycle?.positions[0] === cycle.positions[0]) &&
+      own.cycle?.positions[0] !== cycle.positions[0];
+    return conflicts.every(hasOtherRead);
   }
 
   /** Throws unless the objection is only that the loser fails, or was there without the remedy too. */
-  #weigh(objection: Objection, isDecisive: boolean): void {
+  *#weigh(objection: Objection, isDecisive: boolean): Work<void> {
     const own = withoutFocus(this.#advice.conflict.objection);
-    if (this.#isOfOtherFinding(objection)) {
+    if (yield* this.#isOfOtherFinding(objection)) {
       if (!isDecisive || objection.kind !== 'effects') return;
       const rest = `the same order leaves wrong data in ${placeOf(objection)}, as another finding reports`;
       if (own.kind !== 'effects') throw new Ending('fails', `with it, ${rest}`);

@@ -2,7 +2,7 @@
 import { type Subject, storyOf } from '../../../../simulator/index.ts';
 import { explanationLines, indentRest, oneLine, plural } from '../../../../verdicts/report/index.ts';
 import { causeLines, outcomeLines, remedyLines, reviewSection } from '../../../findings/index.ts';
-import { acceptLine, headlineOf } from '../../../race-search/index.ts';
+import { acceptLine, exactNameOf, headlineOf } from '../../../race-search/index.ts';
 import type { Finding } from '../finding.ts';
 import { ownOperationsOf, type SearchedProgram } from '../searched-program.ts';
 import { shrinkLimitMs } from '../shrinking.ts';
@@ -51,7 +51,7 @@ export async function findingsInWords(
   for await (const explained of explainFindings(simulated, findings, { limitMs: shrinkLimitMs(), nowMs: () => performance.now() })) {
     const { finding } = explained;
     const title = findings.length === 1 ? [] : [`Finding ${reports.length + 1} of ${findings.length}: ${finding.name}`];
-    const accepting = isNamed ? [`If this is intended, add to the definition: ${acceptLine(finding.name)}`] : [];
+    const accepting = isNamed ? [`If this is intended, add to the definition: ${acceptLine(exactNameOf(finding))}`] : [];
     reports.push([...title, ...describeFinding(simulated.subject, explained), ...accepting, '', again(finding)].join('\n'));
   }
   const names = findings.map((finding) => `${finding.name}: ${headlineOf(finding)}`);

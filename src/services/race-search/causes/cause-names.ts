@@ -1,0 +1,132 @@
+/**
+ * The names of a cause, from the broadest to the narrowest. They come from one run alone, so no state has to be saved for `only` and `accept`.
+ *
+ *     race:pay+pay:cards                          the operations and the damaged table
+ *     race:pay+pay:cards:points                   the damaged column, or the error
+ *     race:pay+pay:cards:points:read-by-id        the stale read: its table if that is another, and the columns of its filter
+ *     race:pay+pay:cards:points:read-by-id:3fa9   a hash of that statement and of the text of its line
+ *
+ * A finding gets the first name that no other read of its operations could share. That name still means the same read after a fix of another.
+ */
+import { hash } from 'node:crypto';
+import { groupBy } from '../../../base/core/index.ts';
+import { columnKey, intersects, nameOfFact, overlapInTable, sharedColumns, type Use, usesOf } from '../../dependencies/index.ts';
+import { deadlockIn } from '../deadlocks.ts';
+import { nameOf, placeInName, placeOf, withoutFocus } from '../finding.ts';
+import { lockFailureIn } from '../locked-database.ts';
+import { differingFacts } from '../remedies/diagnosis.ts';
+import type { Survey } from '../survey/survey.ts';
+import { areOnSameLine } from './code-sites.ts';
+import type { Conflict } from './conflicts.ts';
+import { pathsOf, statementOf } from './suspects.ts';
+
+const MOST_FILTER_COLUMNS = 3;
+const HASH_LENGTH = 4;
+/** A loop is represented by its first rounds. */
+const MOST_ROUNDS = 16;
+const ROWS = 'rows';
+
+/** The damaged columns, or the error. The first is a part of released names, and must not change. */
+function harmsOf({ objection, damage }: Conflict): readonly [string, ...string[]] {
+  if (objection.kind === 'answer') return [objection.kind];
+  if (objection.kind === 'error') {
+    const { kind } = objection.failure;
+    return [(kind === 'a deadlock' ? `deadlock ${damage[0]?.split(' ').at(-1)}` : kind.replace(/^a /, '')).replace(/\W+/g, '-')];
+  }
+  const prefix = `${placeOf(objection)}.`;
+  const columns = damage.filter((name) => name.startsWith(prefix)).map((name) => name.slice(prefix.length).replace(/\W+/g, '-'));
+  return [columns[0] ?? ROWS, ...columns.slice(1)];
+}
+
+const wordOf = (name: string): string => name.replace(/[^\p{L}\d]+/gu, '_');
+const tableOf = (name: string): string => wordOf(placeInName(name.replace(/^\S+ /, '').split('.').at(-1) as string)).toLowerCase();
+const isOnDamagedTable = ({ objection }: Conflict, { data }: Use): boolean => tableOf(data) === tableOf(placeOf(objection));
+
+/** Such as `read-cards-by-owner`. A lock, an order or further selected columns do not change it. */
+function describeUse(conflict: Conflict, use: Use): string {
+  const filter = Object.keys(use.access.where).map(columnKey).sort().slice(0, MOST_FILTER_COLUMNS).map(wordOf);
+  return [
+    ['read', 'lock'].includes(use.access.action) ? 'read' : 'write',
+    ...(isOnDamagedTable(conflict, use) || use.isAssumed ? [] : [tableOf(use.data)]),
+    ...(filter.length === 0 ? [] : ['by', ...filter]),
+  ].join('-');
+}
+
+function describeCause(conflict: Conflict): string {
+  const { cycle, objection } = conflict;
+  if (cycle !== undefined) return describeUse(conflict, cycle.opening.from);
+  if (deadlockIn(objection.trial.outcome) !== undefined) return 'deadlock';
+  return lockFailureIn(objection.trial) === undefined ? 'other' : 'locked-database';
+}
+
+/** From the broadest to the narrowest. */
+export function namesOf(conflict: Conflict): readonly [string, string, string, string] {
+  const { objection, cycle, site, damage } = conflict;
+  const ofHarm = `${nameOf(objection)}:${harmsOf(conflict)[0]}`;
+  const ofRead = `${ofHarm}:${describeCause(conflict)}`;
+  const identity = cycle === undefined ? damage.join() : `${statementOf(cycle.opening.from.step)} ${site?.line?.code?.replace(/\s/g, '')}`;
+  return [nameOf(objection), ofHarm, ofRead, `${ofRead}:${hash('sha1', identity).slice(0, HASH_LENGTH)}`];
+}
+
+/** The names of release 46d25837, which did not know cycles. Empty if they are the same. */
+export function releasedNamesOf(conflict: Conflict): readonly string[] {
+  const objection = withoutFocus(conflict.objection);
+  return nameOf(objection) === nameOf(conflict.objection) ? [] : namesOf({ ...conflict, objection }).slice(0, 2);
+}
+
+/** The other reads of the run that a call can make stale, and that come before a write of the damaged data. */
+function otherReadsOf(survey: Survey, { objection, cycle }: Conflict): readonly Use[] {
+  const { experiment, outcome } = objection.trial;
+  if (experiment.calls.length < 2 || experiment.schedule.kind === 'redelivery') return [];
+  const calls = new Map([...pathsOf(survey, objection.trial)].flatMap(([call = '', path]) => path.map((step) => [step, call] as const)));
+  const uses = usesOf(outcome, calls).filter(({ step }) => step.occurrence < MOST_ROUNDS);
+  const writes = uses.filter(({ access, isAssumed }) => access.writes && !isAssumed);
+  const writesByData = groupBy(writes, ({ data }) => data);
+  const isOneOperation = new Set(experiment.calls.map(({ operation }) => operation)).size === 1;
+  const mayGoStale = ({ call, data, access }: Use): boolean =>
+    (writesByData.get(data) ?? []).some(
+      (write) =>
+        (isOneOperation || write.call !== call) &&
+        overlapInTable(access, write.access) !== null &&
+        sharedColumns(write.access, access)?.length !== 0,
+    );
+  const damaged = Object.values(differingFacts(objection)).flatMap((facts) => facts.filter(({ place }) => place === placeOf(objection)));
+  const precedesDamage = ({ call, index }: Use): boolean =>
+    uses.some(
+      (use) => use.call === call && use.index > index && (damaged.length === 0 || intersects(use.step.writes, damaged.map(nameOfFact))),
+    );
+  const own = cycle === undefined ? [] : [cycle.opening.from, cycle.closing.from, cycle.closing.to];
+  const isOwn = ({ step }: Use): boolean =>
+    own.some((use) => statementOf(use.step) === statementOf(step) && areOnSameLine(use.step, step) !== false);
+  return uses.filter((use) => use.access.action === 'read' && !use.isAssumed && !isOwn(use) && mayGoStale(use) && precedesDamage(use));
+}
+
+/** The names that no other read could share. The broadest comes first. */
+export function ownNamesOf(survey: Survey, conflict: Conflict): readonly string[] {
+  const [harm] = harmsOf(conflict);
+  const isOfColumn = conflict.objection.kind === 'effects' && harm !== ROWS;
+  const isOfLock = conflict.objection.kind === 'error' && ['deadlock', 'locked-database'].includes(describeCause(conflict));
+  const readsOtherColumns = (use: Use): boolean =>
+    isOnDamagedTable(conflict, use) && use.access.readColumns?.some((column) => harm.toLowerCase().startsWith(columnKey(column))) === false;
+  const withSamePlace = otherReadsOf(survey, conflict);
+  const withSameHarm = withSamePlace.filter((use) => !isOfLock && !(isOfColumn && readsOtherColumns(use)));
+  const withSameFilter = withSameHarm.filter((use) => describeUse(conflict, use) === describeCause(conflict));
+  return namesOf(conflict).slice([withSamePlace, withSameHarm, withSameFilter].filter(({ length }) => length > 0).length);
+}
+
+/** Whether the conflict may be the finding of that name after a change of its code: it does the same harm, and its read is not clearly another. */
+export function resembles(conflict: Conflict, name: string): boolean {
+  const [table, filter] = describeCause(conflict).split('-by-');
+  return harmsOf(conflict).some((harm) => {
+    const prefix = `${nameOf(conflict.objection)}:${harm}`;
+    if (!name.startsWith(prefix)) return false;
+    // Release b0ce01f2 numbered the causes that had the same harm.
+    if (/^(-\d+)?$/.test(name.slice(prefix.length))) return true;
+    const [extra, read = ''] = name.slice(prefix.length).split(':');
+    const [namedTable, namedFilter] = read.split('-by-');
+    const sharesColumn = !filter || !namedFilter || filter.split('-').some((column) => namedFilter.split('-').includes(column));
+    // A fix may also turn the read into a write, or hide it in a routine.
+    const isSameTable = table?.replace(/^\w+/, '') === namedTable?.replace(/^\w+/, '') || table === 'other';
+    return extra === '' && isSameTable && sharesColumn;
+  });
+}

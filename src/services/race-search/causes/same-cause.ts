@@ -1,0 +1,67 @@
+/** Decides whether two conflicts have one cause. A cause with a cycle is one read in the code, whichever operations reach it. */
+
+import { blamedPollOf } from '../excuses/server-errors.ts';
+import { labelOfExperiment, nameOf } from '../finding.ts';
+import type { Objection } from '../judge.ts';
+import type { Survey } from '../survey/survey.ts';
+import { areOnSameLine, positionOf, staleOperationOf } from './code-sites.ts';
+import type { Conflict } from './conflicts.ts';
+import { type Suspect, statementOf } from './suspects.ts';
+
+export const isOfAnswers = ({ kind }: Objection): boolean => kind === 'answer' || kind === 'error';
+
+/** Overlaps, interruptions and repetitions have different causes, even at the same statement. */
+function familyOf({ trial }: Objection): string {
+  const { schedule } = trial.experiment;
+  if (schedule.kind === 'retry') return schedule.fault === 'lag' ? 'lag' : 'retry';
+  return schedule.kind === 'redelivery' ? 'redelivery' : 'overlap';
+}
+
+/** The same cycle, with the other call as the stale call. */
+const areMirrored = ({ positions }: Suspect, { positions: [read, rival, from, to] }: Suspect): boolean =>
+  positions.join('\n') === [from, to, read, rival].join('\n');
+
+/** Any call may have come between the same read and write. */
+export const areEqual = (a: Suspect, b: Suspect): boolean =>
+  (a.positions[0] === b.positions[0] && a.positions[3] === b.positions[3]) || areMirrored(a, b);
+
+const isDamagingRead = ({ opening, hasDamage }: Suspect): boolean => opening.kind === 'rw' && hasDamage;
+
+/** Whether the cycles of both conflicts begin at the same read in the code. */
+export function haveSameRead({ starts }: Survey, known: Conflict, conflict: Conflict): boolean {
+  const [a, b] = [known.cycle, conflict.cycle];
+  if (a === undefined || b === undefined || statementOf(a.opening.from.step) !== statementOf(b.opening.from.step)) return false;
+  if (positionOf(known) === positionOf(conflict)) return true;
+  const [operation = '', otherOperation = ''] = [known, conflict].map(staleOperationOf);
+  const hasSameWrite = statementOf(a.closing.to.step) === statementOf(b.closing.to.step);
+  const hasSameDamage = conflict.damage.some((name) => known.damage.includes(name));
+  const isSameRoute = (starts.optionsOf(operation)?.kind ?? operation) === (starts.optionsOf(otherOperation)?.kind ?? otherOperation);
+  // A helper that loads a row serves reads with unrelated writes.
+  const isSameLine = areOnSameLine(known.site, conflict.site);
+  if (isSameLine !== undefined) return isSameLine && (hasSameWrite || hasSameDamage);
+  // Without lines, shared code is known by the statements between the read and the write.
+  const hasSameResult = hasSameDamage || b.closing.to.step.collision !== null;
+  return hasSameWrite && (isSameRoute || (a.window === b.window && hasSameResult));
+}
+
+/** `knownDamage` is all that the known cause has damaged so far. */
+export function explains(survey: Survey, known: Conflict, knownDamage: ReadonlySet<string>, conflict: Conflict): boolean {
+  const [first, { objection, cycle, interrupted, damage }] = [known.objection, conflict];
+  // Wrong data is no detail of a wrong answer, but it may be that of a deadlock.
+  const hasSameDamage = damage.some((name) => knownDamage.has(name));
+  if (familyOf(first) !== familyOf(objection) || (isOfAnswers(first) && !isOfAnswers(objection) && !hasSameDamage)) return false;
+  if (familyOf(first) === 'redelivery') return nameOf(first) === nameOf(objection);
+  const isSamePair = labelOfExperiment(first.trial.experiment) === labelOfExperiment(objection.trial.experiment);
+  const addsNothing = damage.every((name) => knownDamage.has(name));
+  if (known.cycle !== undefined && cycle !== undefined) {
+    // Two requests that nothing keeps apart do the same damage at many holds, each with a slightly different cycle.
+    const isVariant = areMirrored(known.cycle, cycle) || (addsNothing && !(isDamagingRead(known.cycle) && isDamagingRead(cycle)));
+    return haveSameRead(survey, known, conflict) || (isSamePair && isVariant);
+  }
+  const hasSameStep = interrupted !== undefined && interrupted.signature === known.interrupted?.signature;
+  const isDeadlock = damage.some((name) => /^(deadlock|locked) /.test(name));
+  if (!isSamePair && staleOperationOf(known) !== staleOperationOf(conflict))
+    return hasSameDamage && (hasSameStep || isDeadlock || blamedPollOf(objection) !== undefined);
+  const hasNoCycles = known.cycle === undefined && cycle === undefined;
+  return hasSameDamage || hasSameStep || (!isDeadlock && hasNoCycles && nameOf(first) === nameOf(objection));
+}
