@@ -1,5 +1,7 @@
 /** What the run of one call says about its other runs. Ids and tokens that are generated differ there. */
+import type { Change } from '../database-changes/index.ts';
 import { type Experiment, firstIdOf, type Outcome, type ServiceStep } from '../experiments/index.ts';
+import { canonicalName, nameOfChange } from './data-use.ts';
 import { type Use, usesOf } from './uses.ts';
 
 export interface Trace {
@@ -12,6 +14,15 @@ const SHORTEST_RANDOM = { anywhere: 16, inPrefix: 6 };
 /** A loop is represented by its first rounds. */
 const MOST_ROUNDS = 8;
 
+/** Whether the call gets or creates that row. A second call would then find the row, and go on with its id. */
+function isLookedUp(change: Change, uses: readonly Use[]): boolean {
+  const own = uses.filter(({ data, isAssumed }) => !isAssumed && data === canonicalName(nameOfChange(change)));
+  const insert = own.findIndex(({ access }) => access.insert !== undefined);
+  const asksForKey = ({ step, access }: Use): boolean =>
+    step.isEmpty && change.keyColumns.every((key) => access.readColumns?.includes(key) ?? true);
+  return insert >= 0 && (own[insert]?.access.insert !== 'plain' || own.slice(0, insert).some(asksForKey));
+}
+
 /** `own` are the steps of the outcome that belong to the call. */
 export function traceOf(experiment: Experiment, { changes, prefixChanges }: Outcome, own: readonly ServiceStep[]): Trace {
   // Alone, no statement waits between its request and its answer.
@@ -20,13 +31,15 @@ export function traceOf(experiment: Experiment, { changes, prefixChanges }: Outc
   const isRandom = (value: string): boolean => value.length >= SHORTEST_RANDOM[stored.has(value) ? 'inPrefix' : 'anywhere'];
   const stable = <T extends string | readonly string[]>(values: Readonly<Record<string, T>>): Record<string, T> =>
     Object.fromEntries(Object.entries(values).filter(([, value]) => ![value].flat().map(String).some(isRandom)));
-  const keys = changes.flatMap(({ before, after, keyColumns }) => (before === null ? String(keyColumns.map((key) => after?.[key])) : []));
+  const all = usesOf({ steps, changes }, new Map(steps.map((step) => [step, 'own'])));
+  const inserts = changes.filter((change) => change.before === null && !isLookedUp(change, all));
+  const keys = inserts.map(({ after, keyColumns }) => String(keyColumns.map((key) => after?.[key])));
   const newIds = new Set(keys.filter((key) => Number(key) >= firstIdOf(experiment) && !stored.has(key)));
   const firstWrite = steps.findIndex(({ writes }) => writes.length > 0);
   // Alone, each call gets the same ids. Together, neither knows the new rows of the other.
   const isOfNewRow = ({ access, index }: Use): boolean =>
     index > firstWrite && Object.values(access.where).some((values) => values.every((value) => newIds.has(value)));
-  const uses = usesOf({ steps, changes }, new Map(steps.map((step) => [step, 'own'])))
+  const uses = all
     .filter((use) => use.step.occurrence < MOST_ROUNDS && !isOfNewRow(use))
     .map(({ access, ...use }) => ({
       ...use,

@@ -85,11 +85,11 @@ describe('a finding that was printed when it was confirmed', () => {
   const first = { ...RACE, causeId: 'cause 0' };
 
   it('is whole and redacted, and the end only says what has changed', () => {
-    const renamed = { ...first, name: `${RACE.name}:status`, details: [...RACE.details, 'The same cause gives race:a+b.'] };
-    const { earlyOut, out, files } = report({ findings: [renamed] }, '--junit a.xml', { early: [first, renamed] });
+    const narrowed = { ...first, exactName: `${RACE.name}:status`, details: [...RACE.details, 'The same cause gives race:a+b.'] };
+    const { earlyOut, out, files } = report({ findings: [narrowed] }, '--junit a.xml', { early: [first, narrowed] });
     expect(earlyOut).toMatch(/FINDING 1 {2}race:pay\+pay:orders\n.*by \[redacted\].*shop\.py:31.*Again: /s);
     expect((earlyOut + out).match(/FINDING|paid twice/g)).toHaveLength(2);
-    expect(out).toMatch(/Shown above as race:pay\+pay:orders\.\n +The same cause gives race:a\+b\.\n.*\n +Again: .*orders:status/);
+    expect(out).toMatch(/1\. race:pay\+pay:orders\n.*\n +The same cause gives race:a\+b\.\n.*\n.*\n +Again: .*orders:status/);
     expect(files[0]?.content).toContain('shop.py:31');
   });
 

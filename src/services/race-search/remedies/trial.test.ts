@@ -80,7 +80,7 @@ async function tryRowLock(conditions: Conditions) {
   runner.conditions = conditions;
   runner.requests.length = 0;
   await comparison.tryRemedies(() => true);
-  const finding = comparison.result.findings.find(({ name }) => !name.endsWith('points'));
+  const finding = comparison.result.findings.find(({ name }) => !name.includes(':points'));
   const { status, result } = finding?.remedies?.find(({ kind }) => kind === 'row-lock') ?? {};
   return {
     text: `${status}: ${result}`,

@@ -23,8 +23,8 @@ import {
 } from '../../experiments/index.ts';
 import { type CaseContext, mergeActions, needsOf } from '../cases/context.ts';
 import { overlapCases } from '../cases/pair-cases.ts';
-import { type Conflict, conflictsOf } from '../causes/conflicts.ts';
 import { damageIn, damageOf } from '../causes/damage.ts';
+import { type Suspect, suspectsOf } from '../causes/suspects.ts';
 import { deadlockIn } from '../deadlocks.ts';
 import { isEmpty } from '../effects/difference.ts';
 import { answerOf, operationOf, type Trial } from '../effects/effects.ts';
@@ -404,12 +404,10 @@ export class RemedyTrial {
     if (damage.length === 0 || !damage.every((name) => others.some((other) => other.damage.includes(name)))) return false;
     if (!damage.some((name) => own.damage.includes(name))) return true;
     // Both findings do this damage, so the stale read decides.
-    const conflicts = (yield* conflictsOf(this.#survey, objection, () => undefined, true)) ?? [];
-    const hasOtherRead = ({ cycle }: Conflict): boolean =>
-      cycle !== undefined &&
-      others.some((other) => other.cycle?.positions[0] === cycle.positions[0]) &&
-      own.cycle?.positions[0] !== cycle.positions[0];
-    return conflicts.every(hasOtherRead);
+    const reads = (yield* suspectsOf(this.#survey, objection)).filter(({ opening }) => opening.kind === 'rw');
+    const isOtherRead = ({ positions: [read] }: Suspect): boolean =>
+      read !== own.cycle?.positions[0] && others.some(({ cycle }) => cycle?.positions[0] === read);
+    return reads.length > 0 && reads.every(isOtherRead);
   }
 
   /** Throws unless the objection is only that the loser fails, or was there without the remedy too. */
