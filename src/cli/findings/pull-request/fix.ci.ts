@@ -60,3 +60,38 @@ it('the written tests fail for a race, for half a fix and without a verdict, and
   writeFileSync(path('program.mjs'), PROGRAM.replace('join:', 'enrol:'));
   expect(await lightcone(real)).toMatchObject({ code: 2, err: expect.stringContaining('has no operation "join"') });
 });
+
+const TWO_RACES = (pointsUpdate: string): string => `const pool = new (require('pg').Pool)({ connectionString: process.env.DATABASE_URL });
+const read = async (column) => (await pool.query('SELECT ' + column + ' FROM cards')).rows[0][column];
+async function join() {
+  ${pointsUpdate}
+  await pool.query('UPDATE cards SET visits = $1', [(await read('visits')) + 1]);
+}
+require('node:http').createServer((_, response) => join().then(() => response.end())).listen(process.env.PORT);`;
+
+it('of two races in one table, the fixed race is gone and its written test passes', { timeout: 600_000 }, async () => {
+  const root = createRepository({
+    'program.mjs': PROGRAM,
+    'server.cjs': TWO_RACES(`await pool.query('UPDATE cards SET points = $1', [(await read('points')) + 1]);`),
+    'schema.sql': 'CREATE TABLE cards (id int PRIMARY KEY, points int, visits int); INSERT INTO cards VALUES (1, 0, 0);',
+    'package.json': '{}',
+  });
+  symlinkSync(fileURLToPath(new URL('../../../../node_modules/pg', import.meta.url)), join(root, 'node_modules/pg'));
+  const { lightcone } = commandIn(root);
+  const [points, visits] = ['race:join+join:cards:points', 'race:join+join:cards:visits'];
+  const simulate = (options: string) => lightcone(`simulate ./program.mjs --parallel 1 --no-remedies ${options}`);
+  expect(await simulate('--quick --write-test races.test.js')).toMatchObject({ code: 1 });
+
+  writeFileSync(join(root, 'server.cjs'), TWO_RACES(`await pool.query('UPDATE cards SET points = points + 1');`));
+  const { code, out } = await simulate(`--only ${points} --json`);
+  expect([code, JSON.parse(out)]).toMatchObject([
+    1,
+    { comparison: { only: { name: points, answer: 'gone' } }, findings: [{ other_race: true, aliases: expect.arrayContaining([visits]) }] },
+  ]);
+  const tests = await ended(spawn(process.execPath, ['--test', '--test-reporter=tap', 'races.test.js'], { cwd: root }));
+  expect(tests.out.match(/^(not )?ok .*/gm)).toEqual([`ok 1 - ${points} stays fixed`, `not ok 2 - ${visits} stays fixed`]);
+  expect(await simulate(`--only ${points} --accept race:join+join:cards`)).toMatchObject({
+    code: 2,
+    err: expect.stringContaining(`would also accept ${points}`),
+  });
+});

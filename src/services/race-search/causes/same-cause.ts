@@ -25,7 +25,7 @@ const areMirrored = ({ positions }: Suspect, { positions: [read, rival, from, to
 export const areEqual = (a: Suspect, b: Suspect): boolean =>
   (a.positions[0] === b.positions[0] && a.positions[3] === b.positions[3]) || areMirrored(a, b);
 
-const isDamagingRead = ({ opening, hasDamage }: Suspect): boolean => opening.kind === 'rw' && hasDamage;
+const isDamagingRead = ({ opening, hasDamage, isCheck }: Suspect): boolean => opening.kind === 'rw' && (hasDamage || isCheck);
 
 /** Whether the cycles of both conflicts begin at the same read in the code. */
 export function haveSameRead({ starts }: Survey, known: Conflict, conflict: Conflict): boolean {

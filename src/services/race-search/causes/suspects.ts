@@ -32,6 +32,8 @@ export interface Suspect extends Cycle {
   /** The serial run in which the stale call comes last. It shows what that call does after seeing the other call's writes. */
   readonly serial: Trial;
   readonly hasDamage: boolean;
+  /** The stale call leaves out the write of this cycle when it comes second. */
+  readonly isCheck: boolean;
   /** The statements of the stale call from the beginning of the cycle to its end. */
   readonly window: string;
   /** The statements at both ends of `opening` and of `closing`, each with the number of equal statements before it in its call. */
@@ -147,6 +149,7 @@ export function* suspectsOf(survey: Survey, objection: Objection): Work<readonly
         positions: [opening.from, opening.to, closing.from, closing.to].map(positionOf),
         window: [...new Set(between.map(statementOf))].join('\n'),
         hasDamage: hasDamage(opening) || (matters && hasDamage(closing)),
+        isCheck: informed !== undefined && !hasSameAnswer && isWriting(closing.to.access) && isLeftOut(closing),
       };
       criteria.set(suspect, [
         !opening.from.isAssumed && !opening.to.isAssumed,

@@ -21,12 +21,12 @@ it('a right fix passes, with the number of orders', async () => {
   expect(gone?.orders).toBeGreaterThan(1);
 });
 
-it('a race that has moved to another table is a finding', async () => {
+it('a race that has moved to another table is gone, and is reported as another finding', async () => {
   const { names, gone } = await compare(function* () {
     yield ['ADD', 'accounts', 1, 10];
     yield ['SET', 'totals', 1, (yield ['SELECT', 'totals', 1]) + 10];
   });
-  expect([names, gone]).toEqual([['race:pay+pay:totals'], undefined]);
+  expect([names, gone?.name]).toEqual([['race:pay+pay:totals'], NAME]);
 });
 
 it.each([
@@ -44,9 +44,9 @@ it.each([
 });
 
 it.each([
-  [NAME, 'error:pay+pay'],
-  ['error:pay+pay:server-error', 'error:pay+pay:server-error'],
-])('%s is not gone if the loser of the race gets status 500', async (only, name) => {
+  [NAME, 'error:pay+pay', NAME],
+  ['error:pay+pay:server-error', 'error:pay+pay:server-error', undefined],
+])('status 500 for the loser of the race is a finding with `only` %s', async (only, name, goneName) => {
   const { names, gone } = await compare(function* () {
     if ((yield READ) > 0) return 'refused';
     yield ['BEGIN'];
@@ -54,7 +54,7 @@ it.each([
     yield ['SET', 'accounts', 1, 10];
     return yield ['COMMIT'];
   }, only);
-  expect([names, gone]).toEqual([[name], undefined]);
+  expect([names, gone?.name]).toEqual([[name], goneName]);
 });
 
 it('a name without a table passes after the data has moved, but is not said to be gone', async () => {

@@ -18,6 +18,8 @@ const SCHEMA = `
   CREATE TABLE carts AS SELECT 1 AS id;
   CREATE TABLE days (day int);
   CREATE TABLE notes (path text);
+  CREATE TABLE sites (id serial PRIMARY KEY, name text);
+  CREATE TABLE votes (site int);
   INSERT INTO cards VALUES (1, 100, 0, 'open');
   INSERT INTO shops VALUES (1, 0)`;
 const CLIENT = `
@@ -125,6 +127,32 @@ describe('two causes in one pair', () => {
     const halfFixed = `await db.query('UPDATE cards SET points = points + 1'); await increment('cards', 'prepaid');`;
     expect((await compare(halfFixed, {}, { only: 'race:pay+pay:cards:points' })).names).toEqual(['race:pay+pay:cards:prepaid']);
   });
+});
+
+describe('the same statements on two lines', () => {
+  const bump = (id: number) => `{ const { rows } = await db.query('SELECT points FROM cards WHERE id = $1', [1]); /* card ${id} */
+    await db.query('UPDATE cards SET points = $1 WHERE id = $2', [rows[0].points + ${id}, 1]); }`;
+  const atomic = `await db.query('UPDATE cards SET points = points + 1 WHERE id = 1');`;
+
+  it('are two findings, and each name keeps its line after the other is fixed', async () => {
+    const { names } = await compare(`${bump(1)}\n${bump(2)}`);
+    expect(names).toHaveLength(2);
+    const [first = '', second = ''] = names;
+    const halfFixed = `${atomic}\n\n\n${bump(2)}`;
+    expect((await compare(halfFixed, {}, { only: second })).asked).toEqual({ name: second, isFound: true });
+    expect((await compare(halfFixed, { accept: { [second]: 'known' } }, { only: first })).gone?.name).toBe(first);
+    // Without `accept`, the remaining race could be the first race with a changed line.
+    expect((await compare(halfFixed, {}, { only: first })).gaps).toEqual([expect.stringContaining('same harm with a similar read')]);
+  });
+});
+
+it('the quick rounds find a race in the children of a row that the request gets or creates', async () => {
+  const handler = `let [site] = (await db.query("SELECT id FROM sites WHERE name = 'a'")).rows;
+    site ??= (await db.query("INSERT INTO sites (name) VALUES ('a') RETURNING id")).rows[0];
+    if ((await db.query('SELECT 1 FROM votes WHERE site = $1', [site.id])).rowCount === 0)
+      await db.query('INSERT INTO votes VALUES ($1)', [site.id]);`;
+  const { findings } = await compare(handler, {}, { quick: true });
+  expect(findings.map(({ cause }) => cause?.statements[0]?.table).sort()).toEqual(['sites', 'votes']);
 });
 
 describe('a deadlock', () => {
