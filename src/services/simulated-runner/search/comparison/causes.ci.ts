@@ -117,7 +117,7 @@ describe('one cause behind two operations', () => {
 describe('two causes in one pair', () => {
   it('are two findings, also if one window lies within the other', async () => {
     const handler = `const points = await read('cards', 'points'); await increment('shops', 'sales'); await write('cards', 'points', points + 1);`;
-    expect((await compare(handler)).names).toEqual(['race:pay+pay:cards', 'race:pay+pay:shops']);
+    expect((await compare(handler)).names).toEqual(['race:pay+pay:cards:points:read', 'race:pay+pay:shops:sales:read']);
   });
 
   it('in one table get names that a fix ends, and the former name accepts both', async () => {
@@ -125,7 +125,10 @@ describe('two causes in one pair', () => {
     expect((await compare(both)).names).toEqual(['race:pay+pay:cards:points', 'race:pay+pay:cards:prepaid']);
     expect((await compare(both, { accept: { 'race:pay+pay:cards': 'known' } })).names).toEqual([]);
     const halfFixed = `await db.query('UPDATE cards SET points = points + 1'); await increment('cards', 'prepaid');`;
-    expect((await compare(halfFixed, {}, { only: 'race:pay+pay:cards:points' })).names).toEqual(['race:pay+pay:cards:prepaid']);
+    expect(await compare(halfFixed, {}, { only: 'race:pay+pay:cards:points' })).toMatchObject({
+      gone: { name: 'race:pay+pay:cards:points' },
+      findings: [{ isOtherRace: true, aliases: expect.arrayContaining(['race:pay+pay:cards:prepaid']) }],
+    });
   });
 });
 
