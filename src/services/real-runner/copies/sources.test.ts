@@ -27,6 +27,27 @@ it('a URL names its server and its database, whatever its password is', () => {
   fc.assert(property, { seed: 1 });
 });
 
+it('no part of an unencoded password is taken for the host or the database', () => {
+  const passwords = fc.string({ unit: fc.constantFrom('@', '/', '?', ':', '=', ',', '#', 'part', '44'), maxLength: 12 });
+  const readUrl = (password: string): unknown => {
+    try {
+      const { name, place } = sourceOfUrl(`postgres://app:${password}@127.0.0.1:99/shop`);
+      return { name, place };
+    } catch (error) {
+      return (error as Error).message;
+    }
+  };
+  const source = { name: 'shop', place: { host: '127.0.0.1', port: 99 } };
+  const refusal = 'the URL of --from can be read in two ways: write @ as %40 and / as %2F in its password and its parameters';
+  const property = fc.property(passwords, (password) => void expect([source, refusal]).toContainEqual(readUrl(password)));
+  fc.assert(property, { seed: 1, numRuns: 2000 });
+  expect(['a@b/c?d', 'a/b?c=d', 'a@b/c?d=e'].map(readUrl)).toEqual([source, source, refusal]);
+});
+
+it('an at sign in one parameter and a path in the next do not make a second host', () => {
+  expect(sourceOfUrl('postgres://localhost:99/shop?user=ann@corp&sslrootcert=/etc/ca.pem')).toMatchObject({ name: 'shop' });
+});
+
 it.each(['', 'app:pw@'])('a parameter may hold an at sign after the login "%s"', (login) => {
   expect(sourceOfUrl(`postgres://${login}localhost:99/shop?password=p@ss`)).toMatchObject({ name: 'shop', place: { port: 99 } });
 });

@@ -20,9 +20,9 @@ interface UrlParts {
 
 type Access = Pick<CopySource, 'place' | 'dump'>;
 
-/** A password may hold any character, and so may a parameter. Of several hosts, the first counts. */
-const URL_PARTS =
-  /^([\w+:.-]+):\/\/(?:([^:/?@]*)(?::(?!\d+\/[^@]*\?[^@]*=)([^?]*|.*))?@)?(\[[^\]]*\]|[^:/?,]*)(?::(\d{1,5}))?(?:,[^/?]*)?(?:\/([^?]*))?(?:\?(.*))?$/s;
+/** What follows the login: a host, its port, the database and parameters. Of several hosts, the first counts. */
+const LOCATION = /^(\[[^\]@]*\]|[^:/?,@&=]*)(?::(\d{1,5}))?(?:,[^/?@]*)?\/([^?@]+)(?:\?([^@]*|[\w.&-]+=.*))?$/s;
+const USUAL_FORM = 'must have the form postgres://USER:PASSWORD@HOST:PORT/DATABASE, or begin with mysql:// or mongodb://';
 
 const invalid = (what: string): LightconeError => new LightconeError('LC_USAGE', `the URL of --from ${what}`, { option: 'from' });
 
@@ -83,13 +83,30 @@ function mongodbAccess({ host, port, user, password, name, parameters }: UrlPart
   return { place, dump: (target) => dumpMongodb(place, account, name, target) };
 }
 
+/**
+ * Splits what follows the scheme. A password may hold any character, and so may a parameter, so each `@` may end the login.
+ * If several do, a guess could send the password to a host that is a part of it. Throws LC_USAGE.
+ */
+function splitAtLogin(text: string): { readonly login: string; readonly location: readonly string[] } {
+  const [reading, other] = [-1, ...Array.from(text.matchAll(/@/g), ({ index }) => index)].flatMap((at) => {
+    const location = LOCATION.exec(text.slice(at + 1));
+    return location === null ? [] : { login: text.slice(0, Math.max(0, at)), location };
+  });
+  if (other !== undefined) throw invalid('can be read in two ways: write @ as %40 and / as %2F in its password and its parameters');
+  if (reading !== undefined) return reading;
+  throw invalid(/(^|@)[^/@]*\/?(\?[^@]*)?$/.test(text) ? 'names no database: end it with /DATABASE' : USUAL_FORM);
+}
+
 /** Connects to nothing yet. Throws LC_USAGE. */
 export function sourceOfUrl(url: string): CopySource {
-  const [, scheme = '', user = '', password = '', host = '', port, path = '', query = ''] = URL_PARTS.exec(url) ?? [];
-  const [kind, parameters, name] = [kindNamedIn(scheme), new URLSearchParams(query), percentDecode(path)];
-  if (kind === undefined || kind === 'redis' || Number(port) > 65_535)
-    throw invalid('must have the form postgres://USER:PASSWORD@HOST:PORT/DATABASE, or begin with mysql:// or mongodb://');
-  if (name === '') throw invalid('names no database: end it with /DATABASE');
+  const [, scheme = '', rest = ''] = /^([\w+:.-]+):\/\/(.*)/s.exec(url) ?? [];
+  const kind = kindNamedIn(scheme);
+  if (kind === undefined || kind === 'redis') throw invalid(USUAL_FORM);
+  const { login, location } = splitAtLogin(rest);
+  const [user = '', password = ''] = login.split(/:(.*)/s);
+  const [, host = '', port, path = '', query = ''] = location;
+  const [parameters, name] = [new URLSearchParams(query), percentDecode(path)];
+  if (Number(port) > 65_535) throw invalid(USUAL_FORM);
   if (kind === 'mongodb' && (scheme.endsWith('+srv') || tlsModeOf(parameters) !== undefined))
     throw invalid('leads to MongoDB over TLS, which Lightcone does not read: run `mongodump --archive=FILE`, and name that file');
   const parts: UrlParts = {
