@@ -14,6 +14,8 @@ import { fieldAt, looksGenerated, topPlace } from '../values/place.ts';
 /** The headers of HTTP and of frameworks that say what a request is. A serial replay would not miss the headers that prevent races. */
 const PROTOCOL_HEADER =
   /^(sec-|accept|content-|if-|next-|hx-|turbo-|trpc-|x-inertia)|idempot|dedup|^(host|origin|referer|cookie|user-agent|connection|expect|range|prefer|cache-control|pragma|priority|x-requested-with|x-http-method-override)$/;
+/** Such as `stripe-version: 2024-06-20.acacia`. A replay without it could reach other code. */
+const VERSION_HEADER = /^[\w-]*version: v?\d{1,8}([.-]\d{1,4}){0,3}([.-]?[a-z]{1,12}\d?)?$/;
 /** A shorter word, such as a language, is a setting. */
 const SHORTEST_CREDENTIAL = 8;
 const XML_ELEMENT = /<(?:[\w.-]+:)?([\w.-]+)(?:\s[^<>]*)?>(?:<!\[CDATA\[)?([^<]+)/g;
@@ -24,6 +26,8 @@ export type Credentials = ReadonlyMap<string, ReadonlySet<string>>;
 
 /** Returns the new value, or null to leave the cookie or header out. */
 type Change = (label: string, value: string) => string | null;
+
+const isOfProtocol = ([name, value]: Header): boolean => PROTOCOL_HEADER.test(name) || VERSION_HEADER.test(`${name}: ${value}`);
 
 const changePairs = (kind: string, pairs: readonly Header[], change: Change): Header[] =>
   pairs.flatMap(([name, value]): Header[] => {
@@ -133,7 +137,7 @@ export function findUnexplained(
     // Of a request that is not replayed, no header but the renewed cookies is saved.
     if (planned !== undefined) {
       for (const [name, value] of request.headers)
-        if (!PROTOCOL_HEADER.test(name) && (isSecretName(name) || !ownKeys.has(value))) consider('header', [name, value]);
+        if (!isOfProtocol([name, value]) && (isSecretName(name) || !ownKeys.has(value))) consider('header', [name, value]);
       for (const [label, secret] of findSecretFields(request)) if (!isExplained(secret)) fields.add(label);
     }
     const sent = cookiesOf(request);
