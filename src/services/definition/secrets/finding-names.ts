@@ -6,6 +6,9 @@ import type { DescribedFinding } from '../../race-search/index.ts';
 const FROM_FIRST_VALUE = /('|\$\w*\$|--|\/\*|\[).*/s;
 const TABLE = /\b(?:FROM|INTO|UPDATE|JOIN|TABLE) ([\w."`]+)/gi;
 const SQL_START = /^(SELECT|INSERT|UPDATE|DELETE|WITH|ALTER|CREATE) /i;
+const MONGODB_START = /^db\./;
+/** A database or collection of MongoDB, or a name of MySQL. */
+const QUOTED_NAME = /(?<=\.get(?:SiblingDB|Collection)\(")[^"]+|(?<=[ .(]`)[^`]+/g;
 
 /** Keywords and identifiers. MySQL has strings in double quotes. */
 const bareWordsOf = (sql: string): readonly string[] =>
@@ -16,8 +19,11 @@ const bareWordsOf = (sql: string): readonly string[] =>
 
 export function namesInFinding(finding: Partial<DescribedFinding>): readonly string[] {
   const { identifiers = [], deadlockTables = [], remedies = [] } = finding;
-  const statements = remedies.flatMap(({ code, query = '' }) => [...code, query]).filter((text) => SQL_START.test(text));
-  return [...identifiers, ...deadlockTables.flatMap((table) => table.split(' ')), ...statements.flatMap(bareWordsOf)];
+  const commands = remedies
+    .flatMap(({ code, query = '' }) => [...code, query])
+    .filter((text) => SQL_START.test(text) || MONGODB_START.test(text));
+  const quoted = commands.flatMap((text) => text.replace(FROM_FIRST_VALUE, '').match(QUOTED_NAME) ?? []);
+  return [...identifiers, ...deadlockTables.flatMap((table) => table.split(' ')), ...commands.flatMap(bareWordsOf), ...quoted];
 }
 
 /** The tables of its statements. A finding of a seed has no `identifiers`, and its saved faults aim at statements by their text. */

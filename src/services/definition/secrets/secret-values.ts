@@ -22,12 +22,16 @@ const COMMON_VALUE = oneOf(
 );
 /** A number, a duration or a size; an IPv4 address; a short word. */
 const HARMLESS_FORM = /^(-?\d{1,6}(\.\d+)? ?[a-z]{0,7}|\d+0{3}|(\d{1,3}\.){3}\d{1,3}(:\d+)?|[a-z]{1,7}|[A-Z]{1,7}|\.{1,2}\/[\w./-]*)$/;
+/** `host:port/database`, which would otherwise be read as `user:password`. */
+const DATABASE_ADDRESS = /^[\w.-]+:\d{4,5}\/[a-z_-]+$/;
 const URL_START = /^[a-z][\w+.:-]*:\/\//i;
 const DATABASE_URL = /^(jdbc:)?(postgres|mysql|mariadb|mongodb|redis|sqlite|file)/i;
 /** `name=value` or `"name": "value"`, as in a query, a connection string or JSON. */
 const FIELD = /([a-z_][\w-]*)"?\s*(?:=\s*|:\s*")([^"&;\s]+)/gi;
 
 const wordsOf = (name: string): readonly string[] => name.split(/[^A-Za-z\d]+|(?<=[a-z])(?=[A-Z])/).filter((word) => /\D/.test(word));
+
+export const hasSecretName = (name: string): boolean => wordsOf(name).some((word) => SECRET_WORD.test(word));
 
 /** As keys and tokens are: long, with letters and digits in one word. */
 export const looksRandom = (text: string): boolean =>
@@ -73,7 +77,7 @@ function isSecretText(name: string, value: string): boolean {
   const words = wordsOf(name);
   if (PASSWORD_OF_OWNER.test(words.slice(-2).join(' '))) return true;
   if (HARMLESS_WORD.test(words.at(-1) ?? '')) return looksRandom(value) && !/HOST|DOMAIN|ORIGIN|ISSUER/i.test(name);
-  return words.some((word) => SECRET_WORD.test(word)) || !HARMLESS_FORM.test(value);
+  return hasSecretName(name) || !(HARMLESS_FORM.test(value) || DATABASE_ADDRESS.test(value));
 }
 
 /** The secret parts of a variable's value: all of it, the credentials within a URL, or none. */

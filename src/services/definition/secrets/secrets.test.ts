@@ -171,3 +171,18 @@ describe('a secret that is spelled like a name', () => {
     ['race:a+a:*', KEY],
   ])('is hidden in %s (%s)', (text, secret) => expect(redact(text.replace('*', secret))).toBe(text.replace('*', '[redacted]')));
 });
+
+it.each([
+  'db.getSiblingDB("community-garden").getCollection("raised-beds").createIndex({"owner":1}, {"unique":true})',
+  'CREATE UNIQUE INDEX owner_key ON `community-garden`.`raised-beds` (`owner`);',
+])('a remedy keeps the names of its database and table, although they are parts of secrets: %s', (command) => {
+  const names = new PublicNames();
+  names.add(namesInFinding({ remedies: [{ kind: 'unique-index', status: 'works', advice: '', result: '', code: [command] }] }));
+  const redact = redactorOfSecrets(['my-community-garden', 'raised-beds'], names);
+  expect([command, 'password=raised-beds'].map(redact)).toEqual([command, 'password=[redacted]']);
+});
+
+it('the address of a database is no login, unless the name of its variable says so', () => {
+  const address = 'localhost:27017/community-garden';
+  expect([isSecretVariable('DB_ADDRESS', address), isSecretVariable('DB_PASSWORD', address)]).toEqual([false, true]);
+});
