@@ -3,7 +3,15 @@ import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join, relative, resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { attempt } from '../../base/node/attempt.ts';
-import { COPY_MANIFEST, copyFolderOf, envFilesAround, hasOwnOperations, redactError } from '../../services/definition/index.ts';
+import { readText } from '../../base/node/optional-files.ts';
+import {
+  COPY_MANIFEST,
+  copyFolderOf,
+  envFilesAround,
+  hasOwnOperations,
+  PRIVATE_FOLDER,
+  redactError,
+} from '../../services/definition/index.ts';
 import {
   type CopiedService,
   copyService,
@@ -21,8 +29,6 @@ import { importGuarded } from '../check/import-guard.ts';
 import { redactorFor } from '../check/program/secrets.ts';
 import { type Arguments, usageError } from '../shell/arguments.ts';
 import type { Io } from '../shell/verb.ts';
-
-export const PRIVATE_FOLDER = '.lightcone/private';
 
 export interface MadeCopy {
   readonly folder: string;
@@ -97,7 +103,7 @@ export async function makeCopy(file: string | null, args: Arguments, io: Io): Pr
   if (port !== undefined && args.has('no-fence'))
     throw invalid(`${port} needs the fence, because that service's settings lead to your real databases: give the database's URL instead`);
   const sources = values.filter((value) => !PORT.test(value)).flatMap(sourcesOf);
-  const running = port === undefined ? null : readRunningService(Number(port));
+  const running = port === undefined ? null : readRunningService(Number(port), readText(file ?? '') ?? '');
   const [folder, commands] = [await destinationOf(file), running === null ? [] : commandsOf(running, args.text('command'))];
   if (running?.hidesVariables)
     io.out(

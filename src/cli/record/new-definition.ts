@@ -3,7 +3,7 @@
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { LightconeError } from '../../base/core/index.ts';
-import { COPY_MANIFEST, createRedactor, envFilesAround } from '../../services/definition/index.ts';
+import { COPY_MANIFEST, createRedactor, envFilesAround, PRIVATE_FOLDER } from '../../services/definition/index.ts';
 import {
   type Backend,
   backendFieldsOf,
@@ -29,7 +29,7 @@ import { type Arguments, usageError } from '../shell/arguments.ts';
 import { PROGRAM } from '../shell/help.ts';
 import type { Io } from '../shell/verb.ts';
 import { addStubs, removeRedis } from './definition-edits.ts';
-import { type MadeCopy, PRIVATE_FOLDER } from './from.ts';
+import type { MadeCopy } from './from.ts';
 import { isUntracked } from './sqlite-notices.ts';
 
 export interface NewDefinition {

@@ -2,13 +2,15 @@
 
 import { existsSync } from 'node:fs';
 import { isIP } from 'node:net';
-import { dirname, relative, resolve } from 'node:path';
+import { dirname, join, relative, resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { LightconeError } from '../../base/core/index.ts';
 import {
   envFilesAround,
   hasOwnOperations,
+  isInPrivateFolder,
   PlaceholderValues,
+  PRIVATE_FOLDER,
   recordingFileOf,
   redactError,
   redactorOfSecrets,
@@ -34,7 +36,7 @@ import { warnOfUnprotectedFiles } from '../shell/no-fence.ts';
 import type { Io } from '../shell/verb.ts';
 import { checkKeptPaths } from './command-output.ts';
 import { addStubs, takesStubs } from './definition-edits.ts';
-import { createPrivateFolder, makeCopy, PRIVATE_FOLDER } from './from.ts';
+import { createPrivateFolder, makeCopy } from './from.ts';
 import type { RecordJob } from './job.ts';
 import { type NewDefinition, writeDefinition } from './new-definition.ts';
 import { digestOfCommand, recordAtProxy } from './record-at-proxy.ts';
@@ -49,7 +51,7 @@ function openTarget(path: string, takenNames: readonly string[], args: Arguments
     isFresh,
     client: command && digestOfCommand(command),
     takenNames,
-    backupFolder: BACKUP_FOLDER,
+    backupFolder: isInPrivateFolder(path) ? join(dirname(shown), 'recordings') : BACKUP_FOLDER,
   });
   if (target.original.tests !== undefined && command === undefined && !isFresh)
     throw usageError(
@@ -83,7 +85,7 @@ async function createJob(file: string, args: Arguments, io: Io): Promise<RecordJ
   });
   const envFiles = [...program.envFiles, ...[dirname(file), '.'].flatMap(envFilesAround)];
   const takenNames = Object.keys(Object(operations));
-  if (program.isCopy && !path.includes(`/${PRIVATE_FOLDER}/`))
+  if (program.isCopy && !isInPrivateFolder(path))
     refuseDefinition(
       file,
       `a recording on a \`copy\` holds your login and your data: let \`recording\` name a file in ${PRIVATE_FOLDER}, which git ignores`,

@@ -1,8 +1,8 @@
 /** What a user has to know about a recording on SQLite. */
 import { spawnSync } from 'node:child_process';
 import { resolve } from 'node:path';
+import { PRIVATE_FOLDER } from '../../services/definition/index.ts';
 import { describeProductionEngine, findOwnSqliteFiles } from '../../services/project-reader/index.ts';
-import { PRIVATE_FOLDER } from './from.ts';
 import { print, type RecordJob } from './job.ts';
 
 const OWN_DATA = `So the recording may hold your login and personal data, does not replay in CI, and belongs in ${PRIVATE_FOLDER}. For CI, record in a fresh checkout, with made-up accounts.`;

@@ -9,6 +9,10 @@ import { refuseDefinition } from './deployment.ts';
 import type { Variables } from './env-file.ts';
 
 export const COPY_MANIFEST = 'copy.json';
+export const PRIVATE_FOLDER = '.lightcone/private';
+
+/** `path` is absolute. */
+export const isInPrivateFolder = (path: string): boolean => path.includes(`/${PRIVATE_FOLDER}/`);
 
 export interface CopiedDatabase {
   readonly name: string;

@@ -7,6 +7,8 @@ export {
   type Copy,
   type CopyManifest,
   copyFolderOf,
+  isInPrivateFolder,
+  PRIVATE_FOLDER,
   readCopy,
   variablesOfCopy,
 } from './copy.ts';
@@ -95,7 +97,7 @@ export { namesInExplanation, namesInFinding } from './secrets/finding-names.ts';
 export { PlaceholderValues } from './secrets/placeholder-values.ts';
 export { PublicNames, publicNamesOf } from './secrets/public-names.ts';
 export { forPrinting, type Redactor, redactError, redactorOfSecrets, redactValue } from './secrets/redactor.ts';
-export { isSecretVariable, secretsOfVariable } from './secrets/secret-values.ts';
+export { hasSecretName, isSecretVariable, secretsOfVariable } from './secrets/secret-values.ts';
 export { setUnobserved } from './secrets/unobserved.ts';
 export { type CheckedStep, type CommandStep, checkedSetup, type Setup, shortPath } from './setup.ts';
 export { MOST_SQL_BYTES } from './sql-files/encoding.ts';

@@ -4,14 +4,23 @@ import { homedir } from 'node:os';
 import { basename, delimiter, resolve } from 'node:path';
 import { isFile } from '../../../base/node/optional-files.ts';
 import { shellWord } from '../../../verdicts/report/index.ts';
-import { type CopyManifest, isSecretVariable, secretsOfVariable, type Variables } from '../../definition/index.ts';
+import type { CopyManifest, Variables } from '../../definition/index.ts';
 import { findAddresses } from '../../server-addresses/index.ts';
 import { inheritedVariables } from '../real/environment.ts';
+import { isPublicArgument } from './public-arguments.ts';
 
 export interface TypedCommand {
   readonly command: string;
   readonly cwd: string;
   readonly variables: NonNullable<CopyManifest['variables']>;
+}
+
+export interface CommandOptions {
+  /** The variables of Lightcone's own process. */
+  readonly own: Partial<Variables>;
+  readonly port: number;
+  /** The text of an existing definition. An argument that is a variable there stays one. */
+  readonly definition: string;
 }
 
 /** They belong to a terminal, a desktop, a proxy or the channel to a parent process, and not to the service. */
@@ -27,7 +36,6 @@ const WITHOUT_RELOADER = [
   [/(manage\.py|django(-admin)?) runserver/, '--noreload'],
   [/(^|[ /])flask (.* )?run\b|\bfastapi dev\b|\bartisan serve\b/, '--no-reload'],
 ] as const;
-const SECRET_OPTION = /^-.*(pass(word|wd)?|.pwd?|secret|token|key|salt|auth|dsn)$/i;
 
 /** The variables of the service that it would not inherit from `own`. An address that only `own` has must not reach it. */
 export function variablesBeyond(service: Variables, own: Partial<Variables>): TypedCommand['variables'] {
@@ -60,29 +68,25 @@ function withoutReloader(words: readonly string[]): readonly string[] {
 }
 
 /** Null if the process has replaced its arguments with a title that is no command. */
-export function typedCommandOf(given: readonly string[], cwd: string, service: Variables, own: Partial<Variables>): TypedCommand | null {
+export function typedCommandOf(
+  given: readonly string[],
+  cwd: string,
+  service: Variables,
+  { own, port, definition }: CommandOptions,
+): TypedCommand | null {
   const locate = (program: string): string | undefined =>
     (program.includes('/') ? [''] : (service.PATH ?? '').split(delimiter)).map((folder) => resolve(cwd, folder, program)).find(isFile);
   const isTitle = given.length === 1 && locate(given[0] ?? '') === undefined;
   const [program = '', ...args] = withoutReloader(isTitle ? given.join().trim().split(/ +/) : given);
   if (locate(program) === undefined || (isTitle && /[([]/.test(args.join()))) return null;
   const variables = { ...variablesBeyond(service, own) };
-  const secrets = Object.entries(service).flatMap(([name, value]) =>
-    SECRET_OPTION.test(`-${name}`) && name !== 'OLDPWD' ? secretsOfVariable(name, value) : [],
-  );
+  const context = { cwd, port, isProgram: (name: string): boolean => locate(name) !== undefined };
   const written = args.map((word, i) => {
-    const [, option = '', value = ''] = /^(-[\w.-]+=)?(.*)$/s.exec(word) ?? [];
-    const name = option.slice(0, -1) || (args[i - 1] ?? '');
-    // Any other value of an option counts as secret too, unless it has the form of a name, a path or a number.
-    const isUnknown = name.startsWith('-') && !/^([a-z_=@-]+|[A-Z]+|.*[/.:].*)$|^-/.test(value) && isSecretVariable(name, value);
-    const isNamedSecret = isUnknown || (SECRET_OPTION.test(name) && !value.startsWith('--'));
-    const hasLogin =
-      /:\S+@/.test(value.replace(/file:\S*/g, '')) || (value.includes(' ') && value.split(' ').some((each) => SECRET_OPTION.test(each)));
-    const isSecret =
-      isNamedSecret || hasLogin || isSecretVariable('NAME', value.replaceAll(cwd, '')) || secrets.some((each) => value.includes(each));
-    if (!isSecret) return portableWord(word, cwd);
-    variables[`SECRET_ARGUMENT_${i + 1}`] = value;
-    return `${option}"$SECRET_ARGUMENT_${i + 1}"`;
+    const [, prefix = '', value = ''] = /^(-[\w.-]+=(?=[^=]))?(.*)$/s.exec(word) ?? [];
+    const [option, variable] = [prefix || (/^-[\w.-]+$/.exec(args[i - 1] ?? '')?.[0] ?? ''), `SECRET_ARGUMENT_${i + 1}`];
+    if (!new RegExp(`${variable}\\b`).test(definition) && isPublicArgument(value, option, context)) return portableWord(word, cwd);
+    variables[variable] = value;
+    return `${prefix}"$${variable}"`;
   });
   const inPath = locate(basename(program));
   const short = inPath !== undefined && [inPath, realpathSync(inPath)].includes(program) ? basename(program) : program;
