@@ -1,8 +1,11 @@
 /** `record --from` with a development server on PostgreSQL. */
 import { execSync } from 'node:child_process';
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { commandIn } from '../../src/cli/testing.ts';
 import { whyNoFence } from '../../src/services/real-runner/index.ts';
+import { lightcone } from '../support/command-line.ts';
 import { startUsersPostgres } from '../support/users-postgres.ts';
 import { openCopy, startDevelopmentServer, textAt } from './development-server.ts';
 import { service, writeProject } from './projects.ts';
@@ -37,5 +40,42 @@ describe.skipIf(whyNoFence() !== null)('a copy of a running service', { timeout:
     const committed = String(execSync('git init -q && git add -A && git diff --cached', { cwd: folder }));
     expect(committed).toContain('lightcone/program.mjs');
     expect(committed + out + err + workflow.out).not.toMatch(/precious|\$private|typed-token|se(\/|%2F)cret/);
+  });
+});
+
+const DUMP = `-- for PostgreSQL
+CREATE TABLE members (id int PRIMARY KEY, badge text, diagnosis text, seen boolean);
+INSERT INTO members VALUES (1, 'b4dgeOfTheDeveloper', 'private ''n'' confidential', true);
+CREATE TABLE purses (id int PRIMARY KEY, coins int);
+INSERT INTO purses VALUES (1, 100);
+`;
+const SPEND = `if (request.method === 'POST') {
+    const [member] = await sql('SELECT * FROM members WHERE badge = $1', [request.headers.authorization.slice(7)]);
+    await sql('UPDATE members SET diagnosis = $1, seen = true WHERE id = 1', [member.diagnosis]);
+    const [{ coins }] = await sql('SELECT coins FROM purses WHERE id = 1');
+    await sql('UPDATE purses SET coins = $1 WHERE id = 1', [coins - 30]);
+  }`;
+
+describe.skipIf(whyNoFence() !== null)('a copy of a dump', { timeout: 300_000 }, () => {
+  it('keeps the backup of its recording private, and its reports show only damaged values', async () => {
+    const folder = writeProject({
+      'app.cjs': service(SPEND),
+      'shop.sql': DUMP,
+      'lightcone/program.mjs': `export default { command: 'node app.cjs', cwd: new URL('..', import.meta.url), databases: ['postgres'],
+        copy: '../.lightcone/private/copy', recording: '../.lightcone/private/program.har' };`,
+      '.lightcone/private/copy/copy.json': '{ "version": 1, "servers": {} }',
+      '.lightcone/private/program.har': 'an earlier recording',
+    });
+    const script = "curl -sf -d n=1 -H 'authorization: Bearer b4dgeOfTheDeveloper' $BASE_URL/spend";
+    expect(await lightcone(folder, ['record', '--from', 'shop.sql', '--fresh', '--run', script])).toMatchObject({
+      code: 0,
+      out: expect.stringMatching(/previous recording is kept in\s\.lightcone\/private\/recordings\//),
+    });
+
+    const options = '--quick --parallel 1 --no-remedies --verbose --junit a.xml --sarif a.sarif --html a.html';
+    const { code, out, err } = await commandIn(folder).lightcone(`check ./lightcone/program.mjs ${options}`);
+    expect([code, out]).toEqual([1, expect.stringMatching(/SET diagnosis = \?.*SET coins = 70 WHERE id = 1/s)]);
+    const files = ['a.xml', 'a.sarif', 'a.html'].map((name) => readFileSync(join(folder, name), 'utf8'));
+    expect([out, err, ...files].join().match(/b4dge|confidential/g)).toBeNull();
   });
 });

@@ -14,6 +14,7 @@ export {
 } from './entry.ts';
 export { variablesOfAccount } from './foreign/accounts.ts';
 export { type ForeignHar, type LocalSettings, readForeignHar } from './foreign/foreign-har.ts';
+export { findSecrets } from './foreign/secrets.ts';
 export { formatHar, MOST_BYTES, MOST_ENTRIES, readHar, writeHar } from './har.ts';
 export { isReading, nameOfRequest, routeOf, selectorsOf } from './names.ts';
 export { type EnvValues, fillEnvValues, findSecretTraces, hideEnvValues, insertPlaceholders, placeholderNamesOf } from './placeholders.ts';
@@ -32,6 +33,7 @@ export {
   isCsrfName,
   isParameter,
   isPasswordName,
+  isSecretName,
   namedSegments,
   singular,
   splitPath,

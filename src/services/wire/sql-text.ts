@@ -16,15 +16,17 @@ const LONGEST_VALUE = 44;
 /** A longer list of selected columns is left out. */
 const LONGEST_COLUMNS = 48;
 
+const quoteText = (text: string, most: number): string => `'${oneLine(text, most).replaceAll("'", "''")}'`;
+
 export function valueInWords(value: string | null): string {
   if (value === null) return 'NULL';
-  return /^-?\d{1,20}(\.\d{1,20})?$/.test(value) ? value : `'${oneLine(value, LONGEST_VALUE)}'`;
+  return /^-?\d{1,20}(\.\d{1,20})?$/.test(value) ? value : quoteText(value, LONGEST_VALUE);
 }
 
 function tokenOf(match: RegExpExecArray, parameters: readonly (string | null)[]): Omit<Token, 'afterSpace'> {
   const [shown, , , body, escaped, plain, name, parameter, number, word] = match;
   const text = body ?? (escaped ?? plain)?.replaceAll("''", "'");
-  if (text !== undefined) return { kind: 'value', value: text, shown: `'${oneLine(text, body === undefined ? LONGEST_VALUE : 200)}'` };
+  if (text !== undefined) return { kind: 'value', value: text, shown: quoteText(text, body === undefined ? LONGEST_VALUE : 200) };
   if (name !== undefined) return { kind: 'name', value: name, shown: /^\w+$/.test(name) ? name : shown };
   if (number !== undefined) return { kind: 'value', value: number, shown };
   if (word !== undefined) return { kind: 'word', value: word.toLowerCase(), shown };

@@ -24,7 +24,8 @@ import { refuseOtherOptions, searchAsked } from './options.ts';
 import { judgeResult } from './outcome.ts';
 import { parallelAsked } from './parallel.ts';
 import { type FinishedCheck, renderReport, reportSoFar } from './report.ts';
-import { redactorFor } from './secrets.ts';
+import { credentialsOfRecording, redactorFor, usesOwnData } from './secrets.ts';
+import { hideStoredValues } from './stored-values.ts';
 
 /** Nothing that it prints, writes or throws holds a secret of the project's env files or of `--database`. */
 export async function checkOperations(file: string, exported: unknown, verb: Verb, args: Arguments, io: Io): Promise<number> {
@@ -38,7 +39,7 @@ export async function checkOperations(file: string, exported: unknown, verb: Ver
     const program = realProgramOf(withAccepted(exported, args), file, pathToFileURL(resolve(file)), options);
     const names = publicNamesOf(program);
     names.add([...namesInArguments(args), ...program.services.map(({ name }) => name)]);
-    redact = redactorFor([...envFiles, ...program.envFiles], args, io, names);
+    redact = redactorFor([...envFiles, ...program.envFiles], args, io, names, credentialsOfRecording(program));
     return await search(file, program, args, redactedIo(io, redact, args.has('json')), redact);
   } catch (error) {
     throw redactError(error, redact);
@@ -95,7 +96,8 @@ function beginCheck(file: string, program: TranslatedProgram, args: Arguments, i
     const engines = labels.length === 0 ? undefined : Object.fromEntries(labels);
     const seconds = (io.nowMs() - startMs) / 1000;
     const isInterrupted = io.signal.aborted;
-    const judged = judgeResult(program, result, { ...circumstances, notTested: limits, isInterrupted, error });
+    const whole = judgeResult(program, result, { ...circumstances, notTested: limits, isInterrupted, error });
+    const judged = usesOwnData(program) ? hideStoredValues(whole) : whole;
     return { file, name, judged, printed, engines, unreplaced, isInterrupted, seconds, args, redact };
   };
 }

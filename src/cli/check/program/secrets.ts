@@ -1,11 +1,14 @@
 /** The secrets that no output of real processes may show. */
 import {
   createRedactor,
+  isInPrivateFolder,
   type PublicNames,
   type Redactor,
   redactorOfSecrets,
   secretsOfVariable,
 } from '../../../services/definition/index.ts';
+import type { RealProgram } from '../../../services/real-runner/index.ts';
+import { findSecrets, readHar } from '../../../services/recording/index.ts';
 import type { Arguments } from '../../shell/arguments.ts';
 import type { Io } from '../../shell/verb.ts';
 
@@ -13,8 +16,25 @@ import type { Io } from '../../shell/verb.ts';
 export const mayBeSecretVariable = (name: string): boolean =>
   /PASS(WORD|WD|PHRASE)|SECRET|(TOKEN|APIKEY)$|_(KEY|PASS|PWD|URL|URI|DSN)$/.test(name);
 
-export function redactorFor(envFiles: readonly string[], args: Arguments, io: Io, names?: PublicNames): Redactor {
+/** A recording on the developer's own SQLite file is private too. */
+export const usesOwnData = ({ isCopy, recording }: RealProgram): boolean => isCopy === true || isInPrivateFolder(recording?.path ?? '');
+
+/** The passwords, tokens and cookies of a private recording. Those of any other recording are committed. */
+export function credentialsOfRecording(program: RealProgram): readonly string[] {
+  if (program.recording === undefined || !usesOwnData(program)) return [];
+  const values = [...findSecrets(readHar(program.recording.path).entries, []).keys()];
+  return values.filter((value) => !value.includes('{{env:')).flatMap((value) => secretsOfVariable('SECRET', value));
+}
+
+export function redactorFor(
+  envFiles: readonly string[],
+  args: Arguments,
+  io: Io,
+  names?: PublicNames,
+  more: readonly string[] = [],
+): Redactor {
   const secrets = [
+    ...more,
     ...[...args.texts('database'), ...args.texts('from').filter((value) => value.includes('://'))].flatMap((url) =>
       secretsOfVariable('DATABASE_URL', url),
     ),

@@ -1,0 +1,65 @@
+/**
+ * Hides a developer's own data in the result of a search on a copy. The lines about the damage keep their values, except for credentials.
+ * In a statement, a value becomes `?` unless those lines show it too.
+ */
+import { redactValue } from '../../../services/definition/index.ts';
+import type { JudgedSearch } from '../../../services/findings/index.ts';
+import type { RealFinding } from '../../../services/real-runner/index.ts';
+import { isSecretName } from '../../../services/recording/index.ts';
+
+const SQL_VERB =
+  /^\(*(select|insert|update|delete(?! \/)|with|merge|replace|call|do|begin|start|commit|rollback|savepoint|release|lock|pragma|create|alter|drop|set (local|session|transaction))([ ;]|$)/i;
+/** A quoted name, a string whose end may be cut off, or a number. */
+const SQL_TOKEN = /"[^"]*"|'(?:[^']|'')*'?|(?<![\w$])\d\w*(\.\d+)?/g;
+/** Of MongoDB, Redis or HTTP: the command, with its collection or the first word of its key or path. */
+const COMMAND_HEAD = /^(\S+?\.\w+\(|\S+( (\/(api|v\d+)(?=\/))*\/[a-z_-]+(?=[/? ]|$)| [a-z_-]+(?=:))?)/;
+/** The names of fields in JSON, in a document and in a form, and the commands within an EXEC of Redis. */
+const NAME_IN_COMMAND =
+  /(?<=[{,] ?)"[A-Za-z_$][\w.-]*"(?=:)|(?<=[{,] )[A-Za-z_$.]+(?=: )|(?<=[?& ])[a-z_]+(?==[^=])|(?<=^ \(|; )[A-Z]+(?= )/;
+/** A string of JSON, a string of MongoDB, whose quotes are not escaped, or a word. */
+const VALUE_IN_COMMAND = /"(?:[^"\\]|\\.)*"?|'.*?(?:'(?=, | }|[\])])|$)|[^\s,;:=&?/{}()[\]]+/;
+const COMMAND_TOKEN = new RegExp(`(${NAME_IN_COMMAND.source})|${VALUE_IN_COMMAND.source}`, 'g');
+const CONSTANT = /^(\d|true|false|null|NX|XX|EX|PX|\.\.\.)$/;
+/** The statements that other lines of a report quote: in backticks, or after these words. */
+const QUOTED_STATEMENT =
+  /(?<= after `).*?(?=`, (?:and of|because) )|(?<=`)(?:[A-Z]{3,} |select |[\w.-]+\.\w+\([{[])[^`]+(?=`)|(?<=at a limit on ).*(?=, )|(?<=^Repeated: |a deadlock ends ).*/g;
+const FIELD_WITH_VALUE = /([\w.]+) = ("(?:[^"\\]|\\.)*"|(?!\d+\b)[^\s,;]{8,})( instead of "(?:[^"\\]|\\.)*")?/g;
+
+const hideCredentials = (text: string): string =>
+  text.replace(FIELD_WITH_VALUE, (field, name: string) => (isSecretName(name) ? `${name} = [redacted]` : field));
+
+/** `shown` has the values that may stay. */
+export function hideValuesOfStatement(statement: string, shown: ReadonlySet<string>): string {
+  const hide = (token: string): string => (CONSTANT.test(token) || shown.has(token.replace(/^["']|["']$/g, '')) ? token : '?');
+  if (SQL_VERB.test(statement)) return statement.replace(SQL_TOKEN, (token) => (token.startsWith('"') ? token : hide(token)));
+  const [head = ''] = COMMAND_HEAD.exec(statement) ?? [];
+  return head + statement.slice(head.length).replace(COMMAND_TOKEN, (token, name?: string) => name ?? hide(token));
+}
+
+const hideQuoted = (text: string, shown: ReadonlySet<string>): string =>
+  text.replace(QUOTED_STATEMENT, (statement) => hideValuesOfStatement(statement, shown));
+
+/** The values in the headline, and in the indented details, which list what differs. */
+function damagedValuesOf({ harm = '', details }: RealFinding): ReadonlySet<string> {
+  const damage = [harm, ...details.filter((line) => line.startsWith(' '))].join('\n');
+  return new Set(Array.from(hideCredentials(damage).matchAll(/"([^"\n]*)"|[\w.@-]+/g), ([word, text]) => text ?? word));
+}
+
+function hideInFinding(finding: RealFinding): RealFinding {
+  const { cause, remedies = [], timeline } = finding;
+  const [shown, blamed] = [damagedValuesOf(finding), cause?.statements ?? []];
+  const statements = [...new Set([...timeline, ...blamed].map(({ text }) => text.replace(/;$/, '')))].sort((a, b) => b.length - a.length);
+  // Only a remedy that locks a read repeats a statement of the run.
+  const commands = remedies.flatMap(({ code, query }) => [...code.filter((line) => !line.endsWith(' FOR UPDATE')), query]);
+  const kept = new Set([...commands, ...blamed.map(({ source }) => source?.code)]);
+  const replacements = statements.map((statement) => [statement, hideValuesOfStatement(statement, shown)] as const);
+  const hide = (text: string): string =>
+    replacements.reduce((result, [statement, hidden]) => result.replaceAll(statement, () => hidden), text);
+  const hidden = redactValue(finding, (text) => (kept.has(text) ? text : hide(text)));
+  const { summary, details, harm } = hidden;
+  return { ...hidden, ...redactValue({ summary, details, ...(harm && { harm }) }, (text) => hideCredentials(hideQuoted(text, shown))) };
+}
+
+export function hideStoredValues({ findings, ...others }: JudgedSearch<RealFinding>): JudgedSearch<RealFinding> {
+  return { ...redactValue(others, (text) => hideCredentials(hideQuoted(text, new Set()))), findings: findings.map(hideInFinding) };
+}
