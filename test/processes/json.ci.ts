@@ -34,19 +34,19 @@ describe.skipIf(whyNoFence() !== null)('on real processes (needs the fence)', ()
     expect(JSON.stringify(document)).not.toContain(SECRET);
   });
 
-  it('`record` names the file, its operations, the failure of its script and the next command, and keeps the printed lines', async () => {
+  it('`record` fails with its script, names the file and its operations, and keeps the printed lines', async () => {
     const folder = writeProject({
       'server.cjs': "require('node:http').createServer((request, response) => response.end()).listen(process.env.PORT);",
       'program.mjs': "export default { entry: './server.cjs' };",
     });
     expect(await documentOf(folder, ['record', './program.mjs', '--run', 'curl -s -d n=1 $BASE_URL/buy; exit 7'])).toEqual({
-      code: 0,
+      code: 3,
       document: {
         recording: 'program.recording.har',
         operations: ['buy'],
         replays: true,
         problem: expect.stringContaining('7'),
-        next: 'npx lightcone check ./program.mjs --quick --json',
+        next: null,
         messages: expect.arrayContaining([expect.stringContaining('POST /buy'), 'The saved recording replays.']),
       },
     });

@@ -31,7 +31,7 @@ export interface SavedRecording {
   readonly replays: boolean | null;
   /** Why the recording has ended early, such as a failed command of `--run`, or that it is not in its place. */
   readonly problem: string | null;
-  /** The command of the search. Null if the user has to put the file in its place first. */
+  /** The command of the search. Null if the command of `--run` has failed, or the file is not in its place. */
   readonly next: string | null;
 }
 
@@ -101,12 +101,13 @@ export function concludeRecording(
   const { target, io } = job;
   const [shown, next] = [relative('.', job.path), nextCheckOf(job)];
   const misplaced = target.path === shown ? null : `the recording is in ${target.path}, and ${shown} stays as it was`;
+  const hasFailed = problem !== null && job.args.has('run');
   job.onSaved?.({
     recording: target.path,
     operations: operations.map((name) => job.redact(name)),
     replays,
     problem: problem === null ? misplaced : job.redact(problem),
-    next: target.path === shown ? next : null,
+    next: target.path === shown && !hasFailed ? next : null,
   });
   if (target.backupPath !== undefined) {
     const names = target.wasUnreadable ? ' It could not be read, so its names were not taken over: copy those that you have edited.' : '';
@@ -132,8 +133,10 @@ export function concludeRecording(
     );
   if (replays === false)
     print(job, '`check` cannot pass until you mend that and record with --fresh, or name those requests in `recording.skip`.');
-  io.out(`Next: ${next}`);
-  return job.undelivered.length > 0 ? exitCodes.environment : replays === false ? exitCodes.unknown : 0;
+  if (hasFailed) print(job, `The recording may be incomplete, because ${problem}. Fix that, and record again with --fresh.`);
+  else io.out(`Next: ${next}`);
+  if (job.undelivered.length > 0) return exitCodes.environment;
+  return hasFailed || replays === false ? exitCodes.unknown : exitCodes.pass;
 }
 
 function nextCheckOf({ file, args }: RecordJob): string {

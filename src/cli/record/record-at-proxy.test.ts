@@ -15,11 +15,11 @@ const fileWith = (...entries: Entry[]): string =>
   relative('.', join(writeProject({ 'a.har': formatHar({ entries, notTested: [] }) }), 'a.har'));
 
 /** Without `entries`, the client's only request exceeds a limit. */
-async function record(path: string, entries: readonly Entry[], isFresh = false, failing: string[][] = []) {
+async function record(path: string, entries: readonly Entry[], isFresh = false, failing: string[][] = [], problem: string | null = null) {
   let replayCount = 0;
   const recorder: typeof recordRequests = async (_, { onLeftOut, onDone, conclude }) => {
     if (entries.length === 0) onLeftOut('POST /photos');
-    onDone({ entries, notTested: [], origins: [], problem: null });
+    onDone({ entries, notTested: [], origins: [], problem });
     await conclude(async () => {
       const failures = new Map(failing[replayCount++]?.map((name) => [name, `${name} no longer replays`]));
       return { failures, failure: [...failures.values()][0], statuses: [], facts: new Set(), statements: '' };
@@ -28,7 +28,11 @@ async function record(path: string, entries: readonly Entry[], isFresh = false, 
   const lines: string[] = [];
   const saves: SavedRecording[] = [];
   const target = new RecordingFile(path, { isFresh, client: undefined, takenNames: [], backupFolder: join(dirname(path), 'kept') });
-  const args: Partial<RecordJob['args']> = { has: (name) => name === 'run', text: () => undefined, integer: () => undefined };
+  const args: Partial<RecordJob['args']> = {
+    has: (name) => name === 'run' || (name === 'fresh' && isFresh),
+    text: () => undefined,
+    integer: () => undefined,
+  };
   const io: Partial<RecordJob['io']> = { out: (line) => void lines.push(line), signal: new AbortController().signal, reportWidth: 1000 };
   const job: RecordJob = {
     file: 'program.mjs',
@@ -51,6 +55,14 @@ async function record(path: string, entries: readonly Entry[], isFresh = false, 
 
 it('a client whose requests were all left out is not run again as tests', async () => {
   expect((await record(fileWith(), [])).exit).toBe(exitCodes.unknown);
+});
+
+it('a script that fails halfway fails `record`, which saves the requests and names no next command', async () => {
+  const problem = 'the command has ended with exit code 7';
+  const { exit, out, saved } = await record(fileWith(), [post('/order')], true, [], problem);
+  expect([exit, saved]).toMatchObject([exitCodes.unknown, { operations: ['order'], problem, next: null }]);
+  expect(out).toContain(`The recording may be incomplete, because ${problem}.`);
+  expect(out).not.toContain('Next:');
 });
 
 it('a part of a secret is redacted only in new requests, and is named in both old and new requests', async () => {
@@ -90,6 +102,13 @@ it.each([
 ])('a request is blamed only if it also fails at the recorded pace: %j', async (failing, exit, text, replayCount) => {
   const result = await record(fileWith(), [post('/order'), post('/pay')], false, failing);
   expect(result).toMatchObject({ exit, out: expect.stringContaining(text), replayCount });
+});
+
+it('a script that succeeds gets the command of the search', async () => {
+  expect(await record(fileWith(), [post('/order')])).toMatchObject({
+    exit: 0,
+    saved: { problem: null, next: 'npx lightcone check ./program.mjs --quick' },
+  });
 });
 
 it('a file that the credential trial has replayed is not replayed again', async () => {
