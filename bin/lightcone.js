@@ -4,7 +4,7 @@ import { existsSync } from 'node:fs';
 import * as nodeModule from 'node:module';
 import { dirname, join } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
-import { withRuntime } from './runtime.js';
+import { refuseRuntime, withRuntime } from './runtime.js';
 
 nodeModule.enableCompileCache?.();
 const script = fileURLToPath(import.meta.url);
@@ -21,9 +21,7 @@ function isSimulatingUnderPlugAndPlay() {
 withRuntime(root, script, args, () => {
   if (isSimulatingUnderPlugAndPlay()) {
     const advice = 'set `nodeLinker: node-modules` in .yarnrc.yml, and run `yarn install`';
-    process.stderr.write(`LC_RUNTIME: your own code cannot be simulated under Yarn's Plug'n'Play: ${advice}\n`);
-    process.exitCode = 5;
-    return undefined;
+    return refuseRuntime(`your own code cannot be simulated under Yarn's Plug'n'Play: ${advice}`, args);
   }
   const source = join(root, 'src', 'cli', 'shell', 'process-io.ts');
   // The test command names the checkout that it has just built, because the chunks load seconds faster than the sources.

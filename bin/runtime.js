@@ -53,6 +53,13 @@ function endWithNpm() {
   return () => clearInterval(timer);
 }
 
+/** Says in one sentence why nothing can run, with `--json` also as a document, and sets exit code 5. */
+export function refuseRuntime(message, args) {
+  process.stderr.write(`LC_RUNTIME: ${message}\n`);
+  if (args.includes('--json')) process.stdout.write(`${JSON.stringify({ error: { code: 'LC_RUNTIME', message } }, null, 2)}\n`);
+  process.exitCode = 5;
+}
+
 function runInstead(node, script, args, onSignal) {
   const child = spawn(node, [script, ...args], {
     stdio: 'inherit',
@@ -64,10 +71,7 @@ function runInstead(node, script, args, onSignal) {
     child.kill(signal);
   };
   for (const signal of signals) process.on(signal, forward);
-  child.on('error', (error) => {
-    process.stderr.write(`LC_RUNTIME: Node.js at ${node} cannot be started (${error.message}).\n`);
-    process.exitCode = 5;
-  });
+  child.on('error', (error) => refuseRuntime(`Node.js at ${node} cannot be started (${error.message}).`, args));
   child.on('exit', (code, signal) => {
     for (const name of signals) process.removeListener(name, forward);
     if (code !== null) process.exitCode = code;
@@ -96,10 +100,6 @@ export function withRuntime(root, script, args, main) {
   if (isNewEnough(process.version, sources)) return main();
   const node = process.env.LIGHTCONE_RUNTIME ? null : bundledNode(root);
   if (node) return runInstead(node, script, args, stopWatching);
-  process.stderr.write(
-    `LC_RUNTIME: Node.js ${process.version} is too old: use Node.js ${sources ? '22.18 or newer' : '20.12 or newer'}` +
-      `${sources ? ' (`npm ci` brings one along for Linux and Windows)' : ''}.\n`,
-  );
-  process.exitCode = 5;
-  return undefined;
+  const needed = sources ? '22.18 or newer (`npm ci` brings one along for Linux and Windows)' : '20.12 or newer';
+  return refuseRuntime(`Node.js ${process.version} is too old: use Node.js ${needed}.`, args);
 }

@@ -60,6 +60,11 @@ describe('the entry', () => {
     expect(await new Promise((resolve) => child.once('exit', resolve))).toBe(40);
   });
 
+  it('without one prints its error as the document of --json', () => {
+    const { stdout, status } = spawnSync(process.execPath, [entry('missing-json', false), 'check', '--json'], { encoding: 'utf8' });
+    expect([JSON.parse(stdout), status]).toEqual([{ error: { code: 'LC_RUNTIME', message: expect.stringContaining('too old') } }, 5]);
+  });
+
   it('without one says so in one sentence and exits with 5', () => {
     const ended = spawnSync(process.execPath, [entry('missing', false)], { encoding: 'utf8' });
     expect([ended.stdout, ended.status]).toEqual(['', 5]);

@@ -9,8 +9,8 @@ export interface Failure {
   readonly exit: number;
 }
 
-/** These commands print exactly one document with `--json`. The others may print lines, or a value that a script stores. */
-const VERBS_WITH_JSON_ERRORS: readonly string[] = ['record', 'check', 'simulate'];
+/** With `--json`, these commands print lines, or a value that a script stores. Any other prints exactly one document. */
+const VERBS_WITH_JSON_LINES: readonly string[] = ['config', 'gossip', 'up', 'watch'];
 
 /** Hides the password of an address, wherever the user has typed it. */
 export const withoutLogins = (text: string): string => hideSecrets(text, { kind: 'own' });
@@ -32,9 +32,9 @@ export const failureOf = (thrown: unknown): Failure => classify(fileError(thrown
 export const describeFailure = ({ code, message }: Failure): string =>
   code === null || code === 'LC_INTERRUPTED' ? message : `${code}: ${message}`;
 
-/** Decides by the raw words, so that a wrong option gets a document too. */
-export const printsJsonErrors = ([verb = '', ...words]: readonly string[]): boolean =>
-  VERBS_WITH_JSON_ERRORS.includes(verb) && words.includes('--json');
+/** Decides by the raw words, so that a wrong command or option gets a document too. */
+export const printsJsonErrors = (words: readonly string[]): boolean =>
+  words.includes('--json') && !VERBS_WITH_JSON_LINES.includes(words[0] ?? '');
 
 /** The field `error` of `--json`. */
 export const errorField = ({ code, message }: Omit<Failure, 'exit'>): object => ({ error: { code, message } });

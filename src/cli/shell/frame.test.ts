@@ -55,7 +55,7 @@ describe('arguments', () => {
     [['ask', 'raft', '--nods', '3'], 'ask has no option --nods; did you mean --nodes?'],
     [['ask', 'raft', '-j'], 'ask has no option -j; there are: --nodes, --faults, --seed, --seeds, --check, --json'],
     [['ask', 'raft', '--nodes'], '--nodes needs a value (N)'],
-    [['ask', 'raft', '--nodes', '--json'], '--nodes needs a value (N), not --json'],
+    [['ask', 'raft', '--nodes', '--seed'], '--nodes needs a value (N), not --seed'],
     [['ask', 'raft', '--nodes='], '--nodes needs a value (N)'],
     [['ask', 'raft', '--nodes', 'five'], '--nodes takes a whole number, not "five"'],
     [['ask', 'raft', '--nodes', '3.5'], '--nodes takes a whole number, not "3.5"'],
@@ -158,4 +158,13 @@ describe('the nearest name', () => {
   it('Arguments without a value are undefined', () => {
     expect(new Arguments([], new Map()).integer('nodes')).toBeUndefined();
   });
+});
+
+it.each([
+  [['aks', '--json'], 'there is no command "aks"'],
+  [['--json', 'ask'], 'there is no option --json before the command'],
+  [['ask', '--json', '--sedes'], 'ask has no option --sedes'],
+])('%j gets its error as a document', async (args, message) => {
+  const { code, out } = await ran(args);
+  expect([code, JSON.parse(out)]).toEqual([2, { error: { code: 'LC_USAGE', message: expect.stringContaining(message) } }]);
 });

@@ -116,6 +116,8 @@ export class CommandThread {
     if (this.#hasFailed) return;
     this.#interruption.noteProgress();
     if (message.kind === 'out') this.#owesDocument = false;
+    if (message.kind === 'exit' && message.code !== exitCodes.pass)
+      this.#printErrorDocument('the command has ended without a result: see standard error', message.code);
     if (message.kind === 'exit') this.#end(message.code);
     else if (message.kind === 'report') this.#keepReport(message.report);
     else if (message.kind === 'limit') this.#endAfter(message.limitMs);
