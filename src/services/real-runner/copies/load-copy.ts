@@ -9,7 +9,7 @@ import { loadMongodb } from './mongodb-dump.ts';
 const EMPTY_SEARCH_PATH = /^SELECT pg_catalog\.set_config\('search_path', '', false\);/m;
 const MISSING_EXTENSIONS = 'SELECT unnest($1::text[]) AS name EXCEPT SELECT name FROM pg_available_extensions';
 
-/** Through a Unix socket, a foreign table or dblink would write to the user's real server. */
+/** Without the fence, or on the server of `--database`, a foreign table or dblink would write to the user's real server. */
 const CUT_LINKS = `DROP EXTENSION IF EXISTS dblink CASCADE; DO $$ DECLARE link record; BEGIN FOR link IN SELECT * FROM pg_user_mappings LOOP
   EXECUTE format('DROP USER MAPPING FOR %I SERVER %I', link.usename, link.srvname); END LOOP; END $$`;
 

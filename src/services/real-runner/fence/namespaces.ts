@@ -83,6 +83,13 @@ export function withoutNetwork(userId: number): { readonly words: readonly strin
   return { words: [toolPath('unshare'), '--net', ...user, '--'], changesUser };
 }
 
+/** As `withoutNetwork`, after `enterMountNamespace`, which makes each user root and leaves its directory. Null keeps the own `userId`. */
+export function withoutNetworkInLayer(userId: number | null, cwd: string): readonly string[] {
+  const [uid, gid] = [userId ?? process.geteuid?.(), userId ?? process.getegid?.()];
+  const user = usesUserNamespace() ? ['--user', `--map-user=${uid}`, `--map-group=${gid}`] : [`--setgid=${gid}`, `--setuid=${uid}`];
+  return [toolPath('unshare'), '--net', ...user, `--wd=${cwd}`, '--'];
+}
+
 export const isInLoopbackNetwork = (): boolean => process.env[LOOPBACK_VARIABLE] !== undefined;
 
 /** The kernel lists Unix sockets by network. This file has those of the user's system. */

@@ -10,12 +10,13 @@
 import { chmodSync, constants, mkdirSync, readFileSync, type Stats, symlinkSync } from 'node:fs';
 import { lstat } from 'node:fs/promises';
 import { basename, join, relative } from 'node:path';
+import { LightconeError } from '../../../base/core/index.ts';
 import { namesIn } from '../../../base/node/optional-files.ts';
 import { within } from '../../../base/node/timeout.ts';
 import { usesUserNamespace } from '../fence/namespaces.ts';
 import type { MountNamespace } from './mount-namespace.ts';
 import { isBelow, isWithin, mountsDirectlyBelow, parseMountTable } from './mount-table.ts';
-import { adoptOwner, entryAt, hasAccess, OwnedCopies } from './owned-copies.ts';
+import { adoptOwner, entryAt, hasAccess, isChannel, OwnedCopies } from './owned-copies.ts';
 import { copyUnmappedEntries, PACKAGE_FOLDERS } from './unmapped-owners.ts';
 
 /** These hold no files of the user, except in /dev/shm. */
@@ -50,6 +51,13 @@ export interface LayerPlan {
   readonly sqliteFiles?: readonly string[] | undefined;
   /** The only folder in which writes are real: Lightcone's own, with its logs and sockets. */
   readonly sharedFolder: string;
+  /** Unix sockets to cover where they lie outside the overlays. */
+  readonly hiddenSockets?: readonly string[];
+}
+
+export function layerError(who: string, { message }: Error): LightconeError {
+  const advice = 'name a folder with a short path and free space in TMPDIR, or run with --no-fence';
+  return new LightconeError('LC_ENVIRONMENT', `${who} cannot get private files (${message}): ${advice}`);
 }
 
 export class Layer {
@@ -99,8 +107,11 @@ export class Layer {
     for (const path of this.#plan.sqliteFiles ?? []) this.#copies.addDatabase(path);
     if (usesUserNamespace()) this.#copyUnmappedEntries();
     // No overlay can lie on a single file, such as a container's /etc/hosts.
-    for (const path of this.#mounts.keys()) if (this.#entryAt(path)?.isFile() === true) this.#copyFile(path);
+    for (const path of this.#mounts.keys()) if (this.#entryAt(path)?.isDirectory() === false) this.#copyFile(path);
     await this.#cover('/');
+    for (const path of this.#plan.hiddenSockets ?? [])
+      if (this.#isUnlisted(path) || this.readOnlyPlaces.includes(this.mountOf(path) ?? ''))
+        await namespace.tryMount('--bind', '/dev/null', this.#viewOf(path));
     await namespace.mount('--bind', sharedFolder, this.#viewOf(sharedFolder));
     await namespace.mount('--move', this.#viewOf('/'), '/');
   }
@@ -177,10 +188,12 @@ export class Layer {
   }
 
   async #addReadOnly(path: string, source = path): Promise<void> {
+    // A read-only mount does not prevent writes into a socket or a pipe.
+    if (isChannel(entryAt(source))) return;
     // An entry that has just been removed stays out of the view.
     if ((await this.#namespace.tryMount('--bind', source, this.#viewOf(path))) !== null) return;
     await this.#namespace.mount('-o', 'remount,bind,ro', this.#viewOf(path));
-    if (entryAt(path)?.isSocket() === false) this.readOnlyPlaces.push(path);
+    this.readOnlyPlaces.push(path);
   }
 
   async #cover(path: string): Promise<void> {

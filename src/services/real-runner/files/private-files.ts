@@ -11,7 +11,7 @@ import { AgentChannel } from '../fence/agent-channel.ts';
 import type { RealProgram } from '../program.ts';
 import type { WrittenFile } from '../results.ts';
 import { shownPath } from './change-tracker.ts';
-import { Layer, type Overlay } from './layer.ts';
+import { Layer, layerError, type Overlay } from './layer.ts';
 import { MountNamespace } from './mount-namespace.ts';
 import { isWithin } from './mount-table.ts';
 import type { SnapshotOrder } from './snapshot-process.ts';
@@ -76,8 +76,7 @@ export class PrivateFiles {
         chmodSync(this.root + path, mode);
       }
     } catch (error) {
-      const advice = 'name a folder with a short path and free space in TMPDIR, or run with --no-fence';
-      throw new LightconeError('LC_ENVIRONMENT', `the services cannot get private files (${(error as Error).message}): ${advice}`);
+      throw layerError('the services', error as Error);
     }
   }
 

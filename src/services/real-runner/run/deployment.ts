@@ -23,6 +23,7 @@ import { Tap } from '../network/tap.ts';
 import type { DatabaseAddresses, DatabaseKind, Endpoint, Launch, RealProgram, Variables } from '../program.ts';
 import { openServer } from '../servers/open-server.ts';
 import type { DatabaseServer } from '../servers/server.ts';
+import { ServerFence } from '../servers/server-fence.ts';
 import { SqliteDatabases } from '../sqlite/sqlite-databases.ts';
 import { addressOf, choosePort, instancesAt, servicePortsOf } from './addresses.ts';
 import { type TrustFiles, withOutsideCalls, writeTrustFiles } from './environment.ts';
@@ -76,6 +77,7 @@ export class Deployment {
   /** Where the code of the test reaches each database. */
   readonly #ownListeners = new Map<DatabaseKind, Server>();
   readonly #outerSockets = new OuterSockets();
+  readonly #serverFence = new ServerFence();
   #keeper: Awaited<ReturnType<typeof startKeeper>> | null = null;
   #trustFiles: TrustFiles = { certificate: '', javaStore: '' };
   #socketWatch: NodeJS.Timeout | undefined;
@@ -118,7 +120,7 @@ export class Deployment {
 
   /** Starts the servers and builds the fences. Call `close` even if it rejects. */
   async open(): Promise<void> {
-    const { program, isFenced } = this.#parts;
+    const { program, isFenced, databaseLinks } = this.#parts;
     const reason = isFenced ? whyNoFence() : null;
     if (reason !== null) throw new LightconeError('LC_ENVIRONMENT', reason);
     if (this.#frontService === undefined)
@@ -128,9 +130,14 @@ export class Deployment {
     const folder = join(keeper.folder, 'run');
     mkdirSync(folder, { mode: 0o700 });
     this.#trustFiles = writeTrustFiles(this.#authority, folder);
-    const opening = program.databases.map(async (database) => void this.servers.set(database.kind, await openServer(database, keeper)));
+    const hasLayer = isFenced && databaseLinks === undefined;
+    const needsServerLayer = hasLayer && program.databases.some(({ serverUrl }) => serverUrl === undefined);
+    const serverLayer = needsServerLayer ? this.#serverFence.openLayer(keeper, this.files.projectFolders) : null;
+    const fenced = { ...keeper, serverFence: this.#serverFence };
+    const opening = program.databases.map(async (database) => void this.servers.set(database.kind, await openServer(database, fenced)));
     // Nothing may still be starting when the search is closed.
-    const failure = (await Promise.allSettled([...opening, this.#openInstances(folder)])).find(({ status }) => status === 'rejected');
+    const results = await Promise.allSettled([serverLayer, ...opening, this.#openInstances(folder, hasLayer)]);
+    const failure = results.find(({ status }) => status === 'rejected');
     if (failure?.status === 'rejected') throw failure.reason;
     for (const { kind } of program.databases) await this.#listenForTest(kind);
     if (!isFenced) return;
@@ -139,10 +146,10 @@ export class Deployment {
     this.#socketWatch = setInterval(() => void this.coverSockets(), SOCKET_WATCH_MS);
   }
 
-  async #openInstances(folder: string): Promise<void> {
-    const { program, isFenced, databaseLinks } = this.#parts;
+  async #openInstances(folder: string, hasLayer: boolean): Promise<void> {
+    const { program, isFenced } = this.#parts;
     const { files } = this;
-    await files.open(folder, isFenced && databaseLinks === undefined);
+    await files.open(folder, hasLayer);
     if (files.root !== '') this.sqlite.build(folder);
     const onCrash = ({ service }: Instance, error: string): void => {
       // The services take no part in those experiments.
@@ -323,7 +330,7 @@ export class Deployment {
     for (const server of this.#ownListeners.values()) server.close();
     await Promise.allSettled(this.everyInstance.map((instance) => instance.stop().then(() => instance.machine.close())));
     await Promise.allSettled([...this.servers.values()].map((server) => server.close()));
-    await this.files.close();
+    await Promise.all([this.files.close(), this.#serverFence.close()]);
     await this.#keeper?.close();
   }
 }

@@ -4,7 +4,6 @@ import { basename, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { LightconeError } from '../../../base/core/index.ts';
 import { findServer, giveToServer, type InstalledServer, isRoot, NOBODY, type ServerProgram } from '../../../clusters/adapters/index.ts';
-import { withoutNetwork } from '../fence/namespaces.ts';
 import type { Command, RealDatabase } from '../program.ts';
 import type { Keeper, KeptOptions, KeptProcess } from './server.ts';
 
@@ -38,15 +37,12 @@ export function createServerFolder(keeper: Keeper, name: string): string {
 }
 
 /** The environment is small by default, because variables such as `PGPORT` would change the server. */
-export type ServerProcessOptions = Partial<Pick<KeptOptions, 'env' | 'signal' | 'input'>> & {
-  /** A migration can make the server itself connect to others, as with dblink. */
-  readonly isOffline?: boolean;
-};
+export type ServerProcessOptions = Partial<Pick<KeptOptions, 'env' | 'signal' | 'input'>>;
 
-function spawnAsServerUser(keeper: Keeper, command: Command, { isOffline, ...options }: ServerProcessOptions): KeptProcess {
+async function spawnAsServerUser(keeper: Keeper, command: Command, options: ServerProcessOptions): Promise<KeptProcess> {
   // Without a valid locale, PostgreSQL refuses to start on macOS.
   const env = { PATH: '/usr/bin:/bin', TZ: 'UTC', LC_ALL: 'C', ...options.env };
-  const { words = [], changesUser = false } = isOffline ? withoutNetwork(NOBODY) : {};
+  const { words = [], changesUser = false } = (await keeper.serverFence?.prefixFor(command.cwd)) ?? {};
   const [file = '', ...args] = [...words, command.file, ...command.args];
   const user = isRoot() && !changesUser ? { uid: NOBODY, gid: NOBODY } : undefined;
   return keeper.spawn({ ...command, file, args }, { ...options, env, user });
@@ -66,7 +62,7 @@ const cannotStart = (title: string, reason: string): LightconeError =>
 
 /** Runs a tool such as `initdb` as the server's user. Rejects with LC_ENVIRONMENT unless it succeeds. */
 export async function runServerTool(keeper: Keeper, title: string, command: Command, options: ServerProcessOptions = {}): Promise<void> {
-  const tool = spawnAsServerUser(keeper, command, options);
+  const tool = await spawnAsServerUser(keeper, command, options);
   const status = await tool.ended;
   if (status !== 0) throw cannotStart(title, `${basename(command.file)} ended with ${status}: ${causeIn(tool.output())}`);
 }
@@ -79,7 +75,7 @@ export async function startServer(
   probe: () => Promise<unknown>,
   options: ServerProcessOptions = {},
 ): Promise<KeptProcess> {
-  const server = spawnAsServerUser(keeper, command, options);
+  const server = await spawnAsServerUser(keeper, command, options);
   let hasEnded = false;
   void server.ended.then(() => {
     hasEnded = true;

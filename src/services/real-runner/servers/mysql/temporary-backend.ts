@@ -79,7 +79,7 @@ async function start(settings: Settings, keeper: Keeper): Promise<Address> {
     withConnection({ socketPath }, { user: 'root', password: '' }, async (query) => {
       for (const { user } of [ADMINISTRATOR, SERVICE_ACCOUNT]) await createUser(query, user);
     });
-  await startServer(keeper, title, { file, args: [...args, ...logging], cwd }, probe, { isOffline: true });
+  await startServer(keeper, title, { file, args: [...args, ...logging], cwd }, probe);
   return { socketPath };
 }
 

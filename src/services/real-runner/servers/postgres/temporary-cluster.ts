@@ -62,7 +62,6 @@ export async function openTemporaryCluster(database: RealDatabase, keeper: Keepe
     server = await startOnEmptyCluster(keeper, binary, data, () =>
       startServer(keeper, postgresProgram.title, { file: binary, args, cwd: folder }, probe, {
         signal: 'SIGQUIT',
-        isOffline: true,
         env: { PGHOST: folder },
       }),
     );

@@ -20,7 +20,7 @@ export const openRedisServer: OpenServer = async (database, keeper) => {
   const streams = new OpenStreams();
   const start = (): Promise<KeptProcess> => {
     const command = { file: binary, args, cwd: createServerFolder(keeper, 'redis') };
-    return startServer(keeper, redisProgram.title, command, () => queryRedis(address, ['PING']), { isOffline: true });
+    return startServer(keeper, redisProgram.title, command, () => queryRedis(address, ['PING']));
   };
   let server = await start();
   /** That also closes the connections of the store. */

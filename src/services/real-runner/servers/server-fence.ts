@@ -1,0 +1,53 @@
+/**
+ * Isolates the temporary servers of a session. Each has no network, and all share a copy-on-write layer in which only the keeper's
+ * folder is real. A socket or a named pipe below an overlay has no connection to its original, so no server feature needs its own rule.
+ * The layer is not that of the services, whose files are put back between experiments: that would corrupt a running server's tablespace.
+ */
+import { execFileSync } from 'node:child_process';
+import { mkdirSync } from 'node:fs';
+import { join } from 'node:path';
+import { isRoot, NOBODY } from '../../../clusters/adapters/index.ts';
+import { usesUserNamespace, withoutNetwork, withoutNetworkInLayer } from '../fence/namespaces.ts';
+import { OuterSockets } from '../fence/outer-sockets.ts';
+import { Layer, layerError } from '../files/layer.ts';
+import { MountNamespace } from '../files/mount-namespace.ts';
+import type { Keeper, ServerPrefix } from './server.ts';
+
+export class ServerFence {
+  #namespace: MountNamespace | null = null;
+  #opened = Promise.resolve();
+
+  /** Without this call, the servers get no layer. Rejects with LC_ENVIRONMENT. Call `close` even then. */
+  openLayer(keeper: Keeper, projectFolders: readonly string[]): Promise<void> {
+    this.#opened = this.#buildLayer(keeper.folder, projectFolders).catch((error: Error) => {
+      throw layerError('the temporary servers', error);
+    });
+    return this.#opened;
+  }
+
+  async #buildLayer(sharedFolder: string, projectFolders: readonly string[]): Promise<void> {
+    const folder = join(sharedFolder, 'server-files');
+    mkdirSync(folder, { mode: 0o700 });
+    this.#namespace = new MountNamespace(folder);
+    await new Layer(this.#namespace, {
+      folder,
+      projectFolders,
+      usualFolders: [],
+      sharedFolder,
+      hiddenSockets: new OuterSockets().takeNew(),
+    }).build();
+  }
+
+  /** Resolves when the layer is ready. `cwd` is the server's own folder. */
+  async prefixFor(cwd: string): Promise<ServerPrefix> {
+    await this.#opened;
+    if (this.#namespace === null) return withoutNetwork(NOBODY);
+    // Root in a user namespace cannot change to another user. It only takes that user's number, and so has to own the files.
+    if (isRoot() && usesUserNamespace()) execFileSync('chown', ['-R', `0:${process.getegid?.()}`, cwd]);
+    return { words: [...this.#namespace.entrance, ...withoutNetworkInLayer(isRoot() ? NOBODY : null, cwd)], changesUser: true };
+  }
+
+  async close(): Promise<void> {
+    await this.#namespace?.close();
+  }
+}
