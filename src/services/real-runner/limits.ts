@@ -191,7 +191,6 @@ export class Limits {
     const alone = findKeptApart(joinNames(sessions)).operations;
     const isSerial = this.#runner.servesInTurn && this.#runner.frontCount === 1;
     return [
-      ...(this.#session.deployment.isDiskFull ? ['the temporary folder is full: name a larger one in TMPDIR'] : []),
       ...(isSerial ? ['no requests overlapped, because the only instance serves one at a time: give it two `nodes`, or more workers'] : []),
       ...(neverHeld.length > 0
         ? [`the requests of ${listed(neverHeld)} never overlapped, because their statements differ from run to run`]

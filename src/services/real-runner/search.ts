@@ -1,5 +1,5 @@
 /** The serial comparison of a program on real processes. */
-import { LightconeError } from '../../base/core/index.ts';
+import { exitCodes, LightconeError } from '../../base/core/index.ts';
 import { compare } from './compare.ts';
 import { joinResults } from './join-results.ts';
 import { operationsIn, searchTests } from './own-tests/search-tests.ts';
@@ -36,7 +36,7 @@ async function searchTestsAndServices(program: RealProgram, options: SearchOptio
     return joinResults(first, await searchServices(written, { ...options, onFinding }));
   } catch (error) {
     if (options.signal?.aborted === true) return unfinished;
-    if (!(error instanceof LightconeError)) throw error;
+    if (!(error instanceof LightconeError) || error.exit === exitCodes.environment) throw error;
     return { ...first, gaps: [...first.gaps, `${WRITTEN} were not compared: ${error.message.split('\n', 1).join()}`] };
   }
 }

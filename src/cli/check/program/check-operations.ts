@@ -2,7 +2,7 @@
 
 import { dirname, resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
-import { LightconeError } from '../../../base/core/index.ts';
+import { exitCodes, LightconeError } from '../../../base/core/index.ts';
 import { envFilesAround, publicNamesOf, type Redactor, redactError } from '../../../services/definition/index.ts';
 import { checkOnly, checkOperationCount, describeProgress } from '../../../services/findings/index.ts';
 import { describeProductionEngine, realProgramOf, type TranslatedProgram } from '../../../services/project-reader/index.ts';
@@ -153,7 +153,8 @@ async function search(file: string, program: TranslatedProgram, args: Arguments,
     .then(conclude, (error: unknown) => {
       if (io.signal.aborted || stop.signal.aborted) return reportOf(sofar);
       if (listed.length === 0) throw error;
-      return reportOf(sofar, messageOf(error));
+      const report = reportOf(sofar, messageOf(error));
+      return error instanceof LightconeError && error.exit === exitCodes.environment ? { ...report, exit: error.exit } : report;
     });
   if ('services' in next) {
     io.err('The service uses SQLite, so the search begins again with one instance. If production runs several, set `nodes`.');

@@ -12,13 +12,15 @@ import {
   mkdirSync,
   rmdirSync,
   rmSync,
+  statSync,
   symlinkSync,
+  truncateSync,
   unlinkSync,
   utimesSync,
 } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { attempt } from '../../../base/node/attempt.ts';
-import { isLog } from './caches.ts';
+import { isLog, isTextLog } from './caches.ts';
 import { bytesOf, ChangeTracker, type FileState, toBytePath } from './change-tracker.ts';
 import type { Overlay } from './layer.ts';
 import { isWithin } from './mount-table.ts';
@@ -45,6 +47,8 @@ export interface RestoreOptions {
   /** `changesSince` has just read the files. */
   readonly followsComparison?: boolean;
 }
+
+type Snapshot = ReadonlyMap<string, FileState | null>;
 
 interface Difference {
   readonly path: string;
@@ -77,7 +81,9 @@ function canStay({ now, saved }: Difference): boolean {
 export class Snapshots {
   readonly #tracker: ChangeTracker;
   readonly #store: string;
-  readonly #saved = new Map<SnapshotName, ReadonlyMap<string, FileState | null>>();
+  readonly #saved = new Map<SnapshotName, Snapshot>();
+  /** For each snapshot, the sizes of the large logs, of which it has no copies. */
+  readonly #logSizes = new WeakMap<Snapshot, ReadonlyMap<string, number>>();
   readonly #copied = new Set<FileState>();
   #copyCount = 0;
 
@@ -96,11 +102,28 @@ export class Snapshots {
     for (const [path, state] of states)
       if (state?.kind === 'file' && state.source === null && !this.#copy(path, state)) states.set(path, null);
     for (const name of names) this.#saved.set(name, states);
+    this.#logSizes.set(states, this.#measureLargeLogs());
     const needed = new Set([...this.#saved.values()].flatMap((snapshot) => [...snapshot.values()]));
     for (const state of this.#copied) {
       if (needed.has(state)) continue;
       rmSync(bytesOf(state.source as string));
       this.#copied.delete(state);
+    }
+  }
+
+  #measureLargeLogs(): ReadonlyMap<string, number> {
+    const { ignored, hashed } = this.#tracker;
+    // A process would crash on the missing end of a file that it has mapped.
+    const logs = [...ignored].filter((path) => isTextLog(path) && !hashed.has(path));
+    return new Map(logs.map((path) => [path, attempt(() => statSync(bytesOf(path)).size) ?? 0]));
+  }
+
+  /** Cuts off what was appended since the snapshot, so that logs do not grow over all experiments. */
+  #truncateLargeLogs(snapshot: Snapshot): void {
+    for (const [path, size] of this.#measureLargeLogs()) {
+      const saved = snapshot.has(path) ? snapshot.get(path) : this.#tracker.originalOf(path);
+      const savedSize = this.#logSizes.get(snapshot)?.get(path) ?? Number(saved?.stats.size ?? 0);
+      if (size > savedSize) attempt(() => truncateSync(bytesOf(path), savedSize));
     }
   }
 
@@ -156,6 +179,8 @@ export class Snapshots {
   /** Makes the snapshot the checkpoint too. Returns the changes that it has undone. Throws if a running service interferes. */
   restore(name: SnapshotName, options: RestoreOptions): readonly FileChange[] {
     if (options.followsComparison !== true) this.#tracker.scan();
+    const snapshot: Snapshot = this.#saved.get(name) ?? new Map();
+    this.#truncateLargeLogs(snapshot);
     const differences = this.#differencesFrom(name, options);
     for (const difference of differences.toReversed()) {
       const { path, now } = difference;
@@ -168,7 +193,7 @@ export class Snapshots {
       write(difference, saved);
       this.#tracker.noteRestored(path, saved);
     }
-    this.#saved.set('checkpoint', this.#saved.get(name) ?? new Map());
+    this.#saved.set('checkpoint', snapshot);
     return differences.map(describe);
   }
 }

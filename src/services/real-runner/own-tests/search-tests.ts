@@ -83,7 +83,8 @@ export async function searchTests(given: RealProgram, options: SearchOptions): P
   let cursor: TestCursor | undefined;
   try {
     await session.open();
-    const observation = await observe(session, Object.keys(given.operations), { ...options, saved: given.recording?.saved });
+    const observing = observe(session, Object.keys(given.operations), { ...options, saved: given.recording?.saved });
+    const observation = await session.deployment.guardResources(observing);
     const { chosen, skipped } = chooseOperations(program, observation.selection.operations, options.only);
     cursor = new TestCursor(session, observation.selection);
     for (const operation of chosen) operations[operation.name] = (context) => cursor?.send(operation, (context as { url: string }).url);

@@ -12,6 +12,7 @@ export class TestsRunner implements ComparedRunner {
   readonly timing: Timing;
   readonly observations = { hasGotPage: false };
   onOutcome: ComparedRunner['onOutcome'] = () => undefined;
+  readonly #session: TestSession;
   readonly #states: TestStates;
   readonly #operations: readonly TestOperation[];
   /** Describes the services while no test is paused. */
@@ -19,6 +20,7 @@ export class TestsRunner implements ComparedRunner {
 
   /** `startMs` is the date before `setup`. */
   constructor(session: TestSession, states: TestStates, operations: readonly TestOperation[], startMs: number) {
+    this.#session = session;
     this.#states = states;
     this.#operations = operations;
     this.#ofServices = new RealRunner(session, startMs);
@@ -69,7 +71,7 @@ export class TestsRunner implements ComparedRunner {
 
   async run(work: Work<void>, goesOn: () => boolean): Promise<void> {
     for (let next = work.next(); !next.done; ) {
-      const reply = await this.#reply(next.value);
+      const reply = await this.#session.deployment.guardResources(this.#reply(next.value));
       if (reply instanceof LostStart) next = work.throw(reply);
       else {
         this.observations.hasGotPage ||= this.#current.observations.hasGotPage;

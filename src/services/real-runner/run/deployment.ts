@@ -1,9 +1,8 @@
 /** All that runs for one search: the database servers, and the instances with their fences and listeners. */
 
 import { once } from 'node:events';
-import { mkdirSync, realpathSync, statfsSync, symlinkSync } from 'node:fs';
+import { mkdirSync, realpathSync, symlinkSync } from 'node:fs';
 import { type AddressInfo, createServer, type Server } from 'node:net';
-import { tmpdir } from 'node:os';
 import { basename, dirname, join } from 'node:path';
 import { LightconeError } from '../../../base/core/index.ts';
 import { attempt } from '../../../base/node/attempt.ts';
@@ -29,12 +28,12 @@ import { addressOf, choosePort, instancesAt, servicePortsOf } from './addresses.
 import { type TrustFiles, withOutsideCalls, writeTrustFiles } from './environment.ts';
 import { FileStates } from './file-states.ts';
 import { Instance } from './instance.ts';
+import { ResourceWatch } from './resource-watch.ts';
 import type { Destination } from './user-code.ts';
 import { admit, portOfOrigin, portsOf, Wiring, type WiringParts } from './wiring.ts';
 
-/** How often the user's system is searched for new Unix sockets. */
-const SOCKET_WATCH_MS = 100;
-const LEAST_FREE_BYTES = 1 << 20;
+/** How often the user's system is searched for new Unix sockets, and its disk and memory are checked. */
+const WATCH_MS = 100;
 
 export interface DeploymentParts {
   readonly program: RealProgram;
@@ -78,9 +77,10 @@ export class Deployment {
   readonly #ownListeners = new Map<DatabaseKind, Server>();
   readonly #outerSockets = new OuterSockets();
   readonly #serverFence = new ServerFence();
+  readonly #resources = new ResourceWatch();
   #keeper: Awaited<ReturnType<typeof startKeeper>> | null = null;
   #trustFiles: TrustFiles = { certificate: '', javaStore: '' };
-  #socketWatch: NodeJS.Timeout | undefined;
+  #watch: NodeJS.Timeout | undefined;
   #covering = Promise.resolve();
 
   constructor(parts: DeploymentParts) {
@@ -109,9 +109,22 @@ export class Deployment {
     return instances.reduce((sum, { machine }) => sum + (machine.view?.countOfTcp(name) ?? 0), 0);
   }
 
-  get isDiskFull(): boolean {
-    const folders = [this.#keeper?.folder ?? tmpdir(), ...this.#instances.map(({ dataFolder }) => this.files.root + dataFolder)];
-    return folders.flatMap((path) => attempt(() => statfsSync(path)) ?? []).some(({ bavail, bsize }) => bavail * bsize < LEAST_FREE_BYTES);
+  /** Ends the search with LC_ENVIRONMENT, and returns that error, if the disk or the memory has run out. */
+  checkResources(): LightconeError | null {
+    if (this.#keeper === null) return null;
+    const folders = [dirname(this.#keeper.folder), ...this.#instances.map(({ dataFolder }) => this.files.root + dataFolder)];
+    const outputs = this.everyInstance.map(({ output }) => output);
+    const error = this.#resources.findError(folders, outputs);
+    if (error !== null) this.#parts.fail(error);
+    return error;
+  }
+
+  /** Replaces the result or the error of `work` if the disk or the memory has run out, since neither can be trusted then. */
+  guardResources<T>(work: Promise<T>): Promise<T> {
+    return work.finally(() => {
+      const error = this.checkResources();
+      if (error !== null) throw error;
+    });
   }
 
   get #frontService(): RealProgram['services'][number] | undefined {
@@ -140,10 +153,14 @@ export class Deployment {
     const failure = results.find(({ status }) => status === 'rejected');
     if (failure?.status === 'rejected') throw failure.reason;
     for (const { kind } of program.databases) await this.#listenForTest(kind);
-    if (!isFenced) return;
-    const shared = serverSocketsBelow(program.services.map(({ command }) => command.cwd));
-    await Promise.all([...this.#wirings.values()].map((wiring) => wiring.coverSockets(shared)));
-    this.#socketWatch = setInterval(() => void this.coverSockets(), SOCKET_WATCH_MS);
+    if (isFenced) {
+      const shared = serverSocketsBelow(program.services.map(({ command }) => command.cwd));
+      await Promise.all([...this.#wirings.values()].map((wiring) => wiring.coverSockets(shared)));
+    }
+    this.#watch = setInterval(() => {
+      this.checkResources();
+      void this.coverSockets();
+    }, WATCH_MS);
   }
 
   async #openInstances(folder: string, hasLayer: boolean): Promise<void> {
@@ -323,7 +340,7 @@ export class Deployment {
   }
 
   async close(): Promise<void> {
-    clearInterval(this.#socketWatch);
+    clearInterval(this.#watch);
     await this.#covering;
     this.tap.control.release();
     this.tap.resume();

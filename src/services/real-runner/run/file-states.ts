@@ -75,8 +75,10 @@ export class FileStates {
 
   /** Resolves with false if running processes have prevented it. Rejects with LC_ENVIRONMENT. */
   async restore(name: SnapshotName): Promise<boolean> {
-    const { files, everyInstance, instances, sqlite } = this.#deployment;
+    const { files, everyInstance, instances, client, sqlite } = this.#deployment;
     const running = everyInstance.filter(({ isUp }) => isUp);
+    // What the user's own command prints is still needed.
+    for (const instance of everyInstance) if (instance !== client) instance.output.limitSize();
     const idleFolders =
       running.length === 0 ? ['/'] : everyInstance.flatMap(({ isUp, dataFolder }) => (isUp ? [] : toBytePath(dataFolder)));
     if (name === 'original') for (const path of this.caches.keys()) this.caches.set(path, null);

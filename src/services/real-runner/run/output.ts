@@ -1,9 +1,10 @@
 /** What the processes of an instance print. It goes to a file, which is read only when something has failed. */
-import { closeSync, fstatSync, openSync, readSync } from 'node:fs';
+import { closeSync, fstatSync, openSync, readSync, statSync, truncateSync } from 'node:fs';
 import { stripVTControlCharacters } from 'node:util';
 import { oneLine } from '../../wire/index.ts';
 
 const READ_BYTES = 65_536;
+const MOST_KEPT_BYTES = 2 ** 20;
 const SHOWN_LINES = 15;
 const LONGEST_LINE = 300;
 /** How Node.js, Python, Java, Go, PHP and Ruby name the error that ends a process. */
@@ -40,18 +41,31 @@ export class Output {
 
   /** The lines that were printed since the previous call, or the end of them. With `keeps`, the next call returns them again. */
   take({ keeps = false } = {}): readonly string[] {
+    const { text, size } = this.readEnd(this.#position);
+    if (!keeps) this.#position = size;
+    return stripVTControlCharacters(text)
+      .split('\n')
+      .filter((line) => line.trim() !== '');
+  }
+
+  /** The end of the file, but nothing before `position`. */
+  readEnd(position = 0): { readonly text: string; readonly size: number } {
     const file = openSync(this.path, 'r');
     try {
       const { size } = fstatSync(file);
-      const bytes = Buffer.alloc(Math.max(0, Math.min(READ_BYTES, size - this.#position)));
+      const bytes = Buffer.alloc(Math.max(0, Math.min(READ_BYTES, size - position)));
       readSync(file, bytes, 0, bytes.length, size - bytes.length);
-      if (!keeps) this.#position = size;
-      return stripVTControlCharacters(String(bytes))
-        .split('\n')
-        .filter((line) => line.trim() !== '');
+      return { text: String(bytes), size };
     } finally {
       closeSync(file);
     }
+  }
+
+  /** Empties a large file. Its writers append, so they go on at its start. */
+  limitSize(): void {
+    if (statSync(this.path).size <= MOST_KEPT_BYTES) return;
+    truncateSync(this.path);
+    this.#position = 0;
   }
 }
 

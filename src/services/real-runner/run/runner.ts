@@ -46,7 +46,7 @@ export interface LearntBehaviour {
 /** Opens the session. Close the session even if it rejects. */
 export async function openRunner(session: Session): Promise<RealRunner> {
   await session.open();
-  await session.watchContents();
+  await session.deployment.guardResources(session.watchContents());
   const recorded = session.program.recording?.program;
   return new RealRunner(session, session.startMs, recorded && new ReplayedStates(session, recorded));
 }
@@ -148,7 +148,11 @@ export class RealRunner implements Runner {
     if (deployment.tap.resume()) await waiting.rest();
   }
 
-  async reply({ experiment, processes }: ExperimentRequest): Promise<ExperimentReply> {
+  reply(request: ExperimentRequest): Promise<ExperimentReply> {
+    return this.#session.deployment.guardResources(this.#reply(request));
+  }
+
+  async #reply({ experiment, processes }: ExperimentRequest): Promise<ExperimentReply> {
     try {
       if (experiment.patch !== undefined && this.#session.usePatch(experiment.patch)) await this.#beginAgain();
       let reply = await this.#attempt(experiment, processes);

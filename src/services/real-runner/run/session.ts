@@ -110,7 +110,11 @@ export class Session {
   }
 
   /** Runs `setup`, starts the services and runs `prepare`. Call `close` even if it rejects. */
-  async open(): Promise<void> {
+  open(): Promise<void> {
+    return this.deployment.guardResources(this.#open());
+  }
+
+  async #open(): Promise<void> {
     this.#options.onStep?.('starting the databases');
     await this.deployment.open();
     for (const path of this.deployment.files.readOnlyPlaces)

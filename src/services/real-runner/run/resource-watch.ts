@@ -1,0 +1,59 @@
+/** Detects a full disk or exhausted memory. Either makes services and servers fail in ways that would look like findings. */
+import { statfsSync } from 'node:fs';
+import { LightconeError } from '../../../base/core/index.ts';
+import { attempt } from '../../../base/node/attempt.ts';
+import { readText } from '../../../base/node/optional-files.ts';
+import type { Output } from './output.ts';
+
+const LEAST_FREE_BYTES = 2 ** 20;
+/** With more free space, a printed ENOSPC has another cause, such as the limit of inotify. */
+const AMPLE_FREE_BYTES = 2 ** 30;
+const NO_SPACE = /no space left on device/i;
+const OOM_KILLS = /^oom_kill (\d+)$/m;
+
+/** The file that counts the kills in this process's cgroup (version 2 or 1), or else on the whole machine. */
+function findOomCounter(): string | undefined {
+  const groups = readText('/proc/self/cgroup') ?? '';
+  return [
+    `/sys/fs/cgroup${/^0::(.*)/m.exec(groups)?.[1] ?? ''}/memory.events`,
+    `/sys/fs/cgroup/memory${/:memory:(.*)/.exec(groups)?.[1] ?? ''}/memory.oom_control`,
+    // A container may see its own cgroup at the top.
+    '/sys/fs/cgroup/memory/memory.oom_control',
+    '/proc/vmstat',
+  ].find((path) => OOM_KILLS.test(readText(path) ?? ''));
+}
+
+function freeBytesAt(path: string): number {
+  const stats = attempt(() => statfsSync(path));
+  // Some file systems report no sizes, or no inodes.
+  if (stats === undefined || stats.blocks === 0) return Number.POSITIVE_INFINITY;
+  return stats.files > 0 && stats.ffree === 0 ? 0 : stats.bavail * stats.bsize;
+}
+
+export class ResourceWatch {
+  readonly #oomCounter = findOomCounter();
+  readonly #earlierKills = this.#countOomKills();
+  #error: LightconeError | null = null;
+
+  #countOomKills(): number {
+    return this.#oomCounter === undefined ? 0 : Number(OOM_KILLS.exec(readText(this.#oomCounter) ?? '')?.[1] ?? 0);
+  }
+
+  /** Once it has returned an error it always does, because a failed write may have left damage. `folders` begins with the temporary folder. */
+  findError(folders: readonly string[], outputs: readonly Output[]): LightconeError | null {
+    const freeBytes = Math.min(...folders.map(freeBytesAt));
+    // A service may have removed the file that it could not finish.
+    const wasFull = freeBytes < AMPLE_FREE_BYTES && outputs.some((output) => NO_SPACE.test(output.readEnd().text));
+    if (freeBytes < LEAST_FREE_BYTES || wasFull)
+      this.#error ??= new LightconeError(
+        'LC_ENVIRONMENT',
+        `the disk of the temporary folder ${folders[0]} is full: free some space, or name a larger folder in TMPDIR`,
+      );
+    if (this.#countOomKills() > this.#earlierKills)
+      this.#error ??= new LightconeError(
+        'LC_ENVIRONMENT',
+        `memory ran out, and the kernel has killed a process (oom_kill in ${this.#oomCounter}): provide more memory, or use fewer workers (--parallel) or \`nodes\``,
+      );
+    return this.#error;
+  }
+}
