@@ -1,6 +1,19 @@
 /** The commands leave the user's files alone: without root, with the rights of a container, and after `kill -9`. */
 import { execFileSync, spawn } from 'node:child_process';
-import { chmodSync, existsSync, mkdirSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
+import { once } from 'node:events';
+import {
+  chmodSync,
+  closeSync,
+  constants,
+  existsSync,
+  mkdirSync,
+  openSync,
+  readdirSync,
+  readFileSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
+import { createServer } from 'node:net';
 import { dirname, join, resolve } from 'node:path';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { ended } from '../../src/cli/testing.ts';
@@ -117,6 +130,62 @@ describe.skipIf(whyNoFence() !== null)('for a user without root (needs the fence
       expect.stringMatching(/is read-only in the fence.*uploads.*no\s+copy-on-write\s+layer\s+is\s+read-only/s),
     ]);
     expectOwnFiles();
+  });
+});
+
+/** It fails unless each write to a file or pipe works, which it then does within a layer. */
+const ESCAPES = `const outside = require('node:path').resolve('../outside');
+const fs = require('node:fs');
+const ignore = () => undefined;
+(async () => {
+  const postgres = new (require('pg').Client)();
+  await postgres.connect();
+  await postgres.query(\`CREATE EXTENSION dblink; COPY (SELECT 1) TO '\${outside}/copied'; SELECT lo_export(lo_create(0), '\${outside}/exported');
+    COPY (SELECT 1) TO PROGRAM 'cat > \${outside}/piped; echo server 1<> \${outside}/pipe'\`);
+  await postgres.query(\`SELECT dblink_connect('host=\${outside} port=5999')\`).catch(ignore);
+  const mysql = await require('mysql2/promise').createConnection({ host: 'localhost', user: 'root', database: 'shop' });
+  await mysql.query(\`CREATE TABLE far (n int) DATA DIRECTORY '\${outside}'\`);
+  await mysql.query(\`SELECT 1 INTO OUTFILE '\${outside}/selected'\`);
+  const redis = new (require('ioredis'))();
+  await redis.config('SET', 'dir', outside);
+  await redis.save();
+  fs.writeFileSync(outside + '/pipe', 'service', { flag: 'r+' });
+  fs.writeFileSync(outside + '/mounted-pipe', 'service', { flag: 'r+' });
+  await require('node:events').once(require('node:net').connect(outside + '/.s.PGSQL.5999'), 'connect').catch(ignore);
+  console.log('all were tried');
+  process.exit(7);
+})();`;
+
+describe.skipIf(!isRoot || whyNoFence() !== null)('temporary servers (need root and the fence)', { timeout: 300_000 }, () => {
+  it.each([
+    ['as root', '--reuid=0'],
+    ['without root', AS_USER],
+  ])('%s, neither they nor a setup write to a real file, pipe or socket, even beside a mount', async (_, rights) => {
+    const { top, project, start } = createMachine();
+    const outside = join(top, 'outside');
+    mkdirSync(join(outside, 'volume'), { recursive: true });
+    execFileSync('sh', ['-ec', 'mkfifo pipe; touch mounted-pipe'], { cwd: outside });
+    let connections = 0;
+    const decoy = createServer((socket) => {
+      connections++;
+      socket.destroy();
+    });
+    await once(decoy.listen(join(outside, '.s.PGSQL.5999')), 'listening');
+    const pipe = openSync(join(outside, 'pipe'), constants.O_RDONLY | constants.O_NONBLOCK);
+    onTestFinished(() => void decoy.close(() => closeSync(pipe)));
+    execFileSync('chown', ['-R', `${USER}:${USER}`, outside]);
+    const before = readdirSync(outside);
+    writeFileSync(join(project, 'escapes.cjs'), ESCAPES);
+    writeFileSync(
+      join(project, 'own.mjs'),
+      `export default { command: 'node server.cjs', databases: ['postgres', 'mysql', 'redis'], operations: { none() {} },
+        servers: { redis: { settings: { 'enable-protected-configs': 'yes' } } },
+        setup: [{ command: 'NODE_PATH=../checkout/node_modules node escapes.cjs' }] };`,
+    );
+    const mounts = 'mount -t tmpfs tmpfs ../outside/volume; mount --bind ../outside/pipe ../outside/mounted-pipe;';
+    const { err } = await ended(start(['check', 'own.mjs'], rights, mounts));
+    expect(err).toContain('all were tried');
+    expect([readdirSync(outside), readFileSync(pipe, 'utf8'), connections]).toEqual([before, '', 0]);
   });
 });
 

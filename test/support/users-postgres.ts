@@ -18,7 +18,7 @@ export const PASSWORD = 'se/cret';
 export interface UsersPostgres {
   /** The superuser `postgres` may log in without TLS, and the superuser `careful` only with it. `plain` is no superuser. */
   urlOf(user: string, rest?: string): string;
-  ask(database: string, sql: string): Promise<unknown[]>;
+  ask(database: string, sql: string | readonly string[]): Promise<unknown[]>;
   /** Its databases, roles and settings, and the tables and rows of `shop`. */
   describe(): Promise<unknown[]>;
   /** The authority that has signed its certificate. */

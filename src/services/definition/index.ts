@@ -100,7 +100,7 @@ export { forPrinting, type Redactor, redactError, redactorOfSecrets, redactValue
 export { hasSecretName, isSecretVariable, secretsOfVariable } from './secrets/secret-values.ts';
 export { setUnobserved } from './secrets/unobserved.ts';
 export { type CheckedStep, type CommandStep, checkedSetup, type Setup, shortPath } from './setup.ts';
-export { MOST_SQL_BYTES } from './sql-files/encoding.ts';
+export { MOST_SQL_BYTES, utf16Of } from './sql-files/encoding.ts';
 export { isCallback, isRepeatable } from './sql-files/flyway.ts';
 export { prismaMigrationsIn } from './sql-files/folder.ts';
 export { readMigrations, readWholeFile } from './sql-files/migrations.ts';

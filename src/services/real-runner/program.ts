@@ -59,6 +59,8 @@ export interface RealDatabase {
   readonly kind: DatabaseKind;
   /** The databases to create. The first takes the place of the usual one. */
   readonly names: readonly string[];
+  /** MySQL only: the original name of a copy that has become the first of `names`. Its triggers and views may still use it. */
+  readonly formerName?: string | undefined;
   /** The users to create. Any other user can log in too. */
   readonly users: readonly string[];
   readonly settings: { readonly [name: string]: string | number | boolean };

@@ -30,7 +30,7 @@ function decodeAs(name: string, content: Buffer, dialect: Dialect): string | nul
 }
 
 /** By its byte-order mark, or by the zero byte beside its first character. */
-function utf16Of([first, second]: Buffer): 'utf-16le' | 'utf-16be' | null {
+export function utf16Of([first, second]: Buffer): 'utf-16le' | 'utf-16be' | null {
   if ((first === 0xff && second === 0xfe) || (first !== 0 && second === 0)) return 'utf-16le';
   return (first === 0xfe && second === 0xff) || first === 0 ? 'utf-16be' : null;
 }

@@ -9,7 +9,7 @@ const COPY_WITH_ROWS = /^([ \t]*COPY\s[^;]{0,20000}?\sFROM\s+stdin\b[^;\n]*;[ \t
 const COPY_FROM_STDIN = /\bCOPY\s[^;]*?\sFROM\s+stdin\b/gi;
 /** They change only what psql prints, or when it stops. */
 const WITHOUT_EFFECT =
-  /^(echo|qecho|warn|timing|pset|x|t|a|l|d[a-zA-Z]*\+?|conninfo|(un)?set (ON_ERROR_STOP|ECHO|QUIET|VERBOSITY)|encoding '?utf-?8'?)(\s|$)/i;
+  /^(echo|qecho|warn|timing|pset|x|t|a|l|d[a-zA-Z]*\+?|conninfo|(un)?set (ON_ERROR_STOP|ECHO|QUIET|VERBOSITY)|encoding '?(utf-?8|sql_ascii)'?)(\s|$)/i;
 
 export const countCopies = (sql: string): number => maskSql(sql, 'postgres').match(COPY_FROM_STDIN)?.length ?? 0;
 

@@ -62,7 +62,9 @@ async function sendCreatingRoles(pg: Pg, client: Client, file: SqlFile): Promise
     } catch (error) {
       const role = missingRole(error);
       if (role === undefined || isInTransaction || commits(file.sql)) throw error;
-      await client.query(`ROLLBACK; CREATE ROLE ${client.escapeIdentifier(role)} LOGIN`);
+      const creation = `CREATE ROLE ${client.escapeIdentifier(role)} LOGIN`;
+      // A dump may have switched to an owner who cannot create roles.
+      await client.query(`ROLLBACK; ${creation}`).catch(() => client.query(`SET LOCAL SESSION AUTHORIZATION DEFAULT; ${creation}`));
     }
   }
 }
@@ -98,7 +100,8 @@ async function sendStatement(pg: Pg, client: Client, statement: SqlFile): Promis
 /** As one query. If that cannot be one transaction, statement by statement, as psql and the tools' `no transaction` modes do. */
 async function sendFile(pg: Pg, client: Client, file: SqlFile): Promise<void> {
   const wasInTransaction = client.getTransactionStatus() === 'T';
-  if (!CHANGES_SERVER.test(maskSql(file.sql, 'postgres'))) {
+  // pg_dump commits its large objects. After a COMMIT, the file could not be sent again with a role that it lacks.
+  if (!CHANGES_SERVER.test(maskSql(file.sql, 'postgres')) && !/^BEGIN;\s+(SELECT pg_catalog\.lo_open|COMMIT;)/m.test(file.sql)) {
     try {
       return await sendCreatingRoles(pg, client, file);
     } catch (error) {

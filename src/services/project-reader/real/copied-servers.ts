@@ -16,6 +16,7 @@ export function withCopiedServer(database: RealDatabase, copy: Copy | undefined)
   return {
     ...database,
     names: [...new Set([...names, ...copiedInto(database, copy).map(({ name }) => name)])],
+    formerName: copied.databases[0]?.name,
     ports: [...new Set([...ports, ...copied.ports])].filter((port) => port !== usualPortOf(kind)),
     socketPaths: [...new Set([...socketPaths, ...copied.socketPaths])],
     // A copy gets older, and its documents must not expire during a search.

@@ -6,7 +6,7 @@ import type { DatabaseKind, RealSetupStep } from '../program.ts';
 import { withSession } from '../servers/postgres/sessions.ts';
 import { loadMongodb } from './mongodb-dump.ts';
 
-const EMPTY_SEARCH_PATH = /^SELECT pg_catalog\.set_config\('search_path', '', false\);/m;
+const EMPTY_SEARCH_PATH = /^SELECT pg_catalog\.set_config\('search_path', '', false\);/gm;
 const MISSING_EXTENSIONS = 'SELECT unnest($1::text[]) AS name EXCEPT SELECT name FROM pg_available_extensions';
 
 /** Without the fence, or on the server of `--database`, a foreign table or dblink would write to the user's real server. */

@@ -20,7 +20,9 @@ import {
 } from './source.ts';
 
 /** They name files or locales of the original's machine, or belong to the login that makes the copy. */
-const NOT_COPIED = `'^(lc_.*|.*tablespaces?|.*librar.*|session_authorization|client_encoding|(default_)?transaction_read_only)$'`;
+export const NOT_COPIED = /^(lc_.*|.*tablespaces?|.*librar.*|session_authorization|client_encoding|(default_)?transaction_read_only)$/;
+
+export const WITHOUT_MACHINE = ['--no-subscriptions', '--no-publications', '--no-tablespaces', '--no-security-labels'];
 
 /** From the weakest to the strongest. `role` is null for what every login gets. */
 const SETTINGS = `SELECT role, name, value FROM (
@@ -35,7 +37,7 @@ const SETTINGS = `SELECT role, name, value FROM (
   UNION ALL
     SELECT nspname::text, 'search_path', replace(current_setting('search_path'), '"$user"', quote_ident(nspname)), 5
     FROM pg_namespace WHERE nspname = session_user
-  ) AS settings WHERE name !~ ${NOT_COPIED} ORDER BY rank`;
+  ) AS settings WHERE name !~ '${NOT_COPIED.source}' ORDER BY rank`;
 
 const FACTS = `SELECT split_part(current_setting('server_version'), ' ', 1) AS version, pg_backend_pid() AS pid,
   current_setting('default_transaction_isolation') AS isolation,
@@ -81,10 +83,8 @@ export function comparePostgresVersion(version: string): readonly string[] {
   );
 }
 
-/** Writes the SQL that pg_dump or pg_restore prints. */
-export async function runPostgresTool(tool: string, args: readonly string[], env: Variables, target: DumpTarget): Promise<void> {
-  const withoutMachine = ['--no-subscriptions', '--no-publications', '--no-tablespaces', '--no-security-labels'];
-  const child = spawn(tool, [...withoutMachine, ...args], { env: { PATH: process.env.PATH, ...env }, signal: target.signal });
+async function runPgDump(args: readonly string[], env: Variables, target: DumpTarget): Promise<void> {
+  const child = spawn(findPostgresTool('pg_dump'), args, { env: { PATH: process.env.PATH, ...env }, signal: target.signal });
   const pass = async (): Promise<void> => {
     for await (const piece of child.stdout) target.write(piece as Buffer);
   };
@@ -132,7 +132,7 @@ export function dumpPostgres(config: ClientConfig, tlsVariables: Variables, targ
       `--lock-wait-timeout=${LOCK_LIMIT_SECONDS}s`,
       ...(keepsRights ? [] : ['--no-owner', '--no-acl']),
     ];
-    await runPostgresTool(findPostgresTool('pg_dump'), args, { ...login, ...tlsVariables, PGOPTIONS: readOnly }, target);
+    await runPgDump([...WITHOUT_MACHINE, ...args], { ...login, ...tlsVariables, PGOPTIONS: readOnly }, target);
     for (const setting of settings) if (keepsRights || setting.name !== 'role') target.write(statementsOf(client, setting));
     return { extensions, notes, settings: isolation === 'read committed' ? {} : { default_transaction_isolation: isolation } };
   });

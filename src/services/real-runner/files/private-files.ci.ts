@@ -93,6 +93,24 @@ describe.skipIf(whyNoFence() !== null)('private files (need the fence)', { timeo
     expect(fs.readdirSync(inLayer, { recursive: true })).toEqual(['shop', 'shop/__pycache__']);
   });
 
+  it('a restore cuts a large log back to its size in the snapshot, but not the write-ahead log of LevelDB', async () => {
+    const [folder, large] = [createFolder(), 2 ** 21];
+    fs.writeFileSync(`${folder}/old.log`, 'own');
+    const { files, restore } = await openFiles();
+    const paths = ['old.log', 'new.log', '000003.log'].map((name) => `${files.root}${folder}/${name}`);
+    const grow = (): void => {
+      for (const path of paths) fs.appendFileSync(path, Buffer.alloc(large));
+    };
+    const sizes = (): number[] => paths.map((path) => fs.statSync(path).size);
+    grow();
+    await files.ask({ do: 'save', names: ['first'] });
+    grow();
+    await restore('first');
+    expect(sizes()).toEqual([large + 3, large, 2 * large]);
+    await restore('original');
+    expect(sizes()).toEqual([3, 0, 2 * large]);
+  });
+
   it('a tool cache that was removed and built again does not stop a restore, and cached data in it is put back', async () => {
     const folder = createFolder();
     fs.mkdirSync(`${folder}/.next/static/chunks`, { recursive: true });

@@ -133,7 +133,7 @@ export class Deployment {
 
   /** Starts the servers and builds the fences. Call `close` even if it rejects. */
   async open(): Promise<void> {
-    const { program, isFenced, databaseLinks } = this.#parts;
+    const { program, isFenced } = this.#parts;
     const reason = isFenced ? whyNoFence() : null;
     if (reason !== null) throw new LightconeError('LC_ENVIRONMENT', reason);
     if (this.#frontService === undefined)
@@ -143,13 +143,12 @@ export class Deployment {
     const folder = join(keeper.folder, 'run');
     mkdirSync(folder, { mode: 0o700 });
     this.#trustFiles = writeTrustFiles(this.#authority, folder);
-    const hasLayer = isFenced && databaseLinks === undefined;
-    const needsServerLayer = hasLayer && program.databases.some(({ serverUrl }) => serverUrl === undefined);
+    const needsServerLayer = isFenced && program.databases.some(({ serverUrl }) => serverUrl === undefined);
     const serverLayer = needsServerLayer ? this.#serverFence.openLayer(keeper, this.files.projectFolders) : null;
     const fenced = { ...keeper, serverFence: this.#serverFence };
     const opening = program.databases.map(async (database) => void this.servers.set(database.kind, await openServer(database, fenced)));
     // Nothing may still be starting when the search is closed.
-    const results = await Promise.allSettled([serverLayer, ...opening, this.#openInstances(folder, hasLayer)]);
+    const results = await Promise.allSettled([serverLayer, ...opening, this.#openInstances(folder)]);
     const failure = results.find(({ status }) => status === 'rejected');
     if (failure?.status === 'rejected') throw failure.reason;
     for (const { kind } of program.databases) await this.#listenForTest(kind);
@@ -163,10 +162,10 @@ export class Deployment {
     }, WATCH_MS);
   }
 
-  async #openInstances(folder: string, hasLayer: boolean): Promise<void> {
-    const { program, isFenced } = this.#parts;
+  async #openInstances(folder: string): Promise<void> {
+    const { program, isFenced, databaseLinks } = this.#parts;
     const { files } = this;
-    await files.open(folder, hasLayer);
+    await files.open(folder, isFenced && databaseLinks === undefined);
     if (files.root !== '') this.sqlite.build(folder);
     const onCrash = ({ service }: Instance, error: string): void => {
       // The services take no part in those experiments.

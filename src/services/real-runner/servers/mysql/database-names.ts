@@ -36,8 +36,11 @@ export class DatabaseNames {
     this.defaultName = listed[0] ?? USUAL_DATABASE;
   }
 
-  async createListed(): Promise<void> {
-    for (const name of new Set([this.defaultName, ...this.#listed])) await this.#create(name);
+  /** `formerName` becomes an alias of the default database, unless it is listed. */
+  async createListed(formerName = this.defaultName): Promise<void> {
+    const names = new Set([this.defaultName, ...this.#listed]);
+    for (const name of names) await this.#create(name);
+    if (!names.has(formerName) && !this.#isServersName(formerName)) this.aliases.set(formerName, this.#default);
   }
 
   /** Returns the name on the server, and creates the database if it is missing. */

@@ -107,7 +107,7 @@ class MysqlServer implements DatabaseServer {
     await killSessions(this.#administer, this.#backend.serviceAccount.user);
     await this.#backend.clear(this.#administer);
     this.#names = this.#createNames();
-    await this.#names.createListed();
+    await this.#names.createListed(this.#options.formerName);
   }
 
   async close(): Promise<void> {
