@@ -140,7 +140,7 @@ const ignore = () => undefined;
 (async () => {
   const postgres = new (require('pg').Client)();
   await postgres.connect();
-  await postgres.query(\`CREATE EXTENSION dblink; COPY (SELECT 1) TO '\${outside}/copied'; SELECT lo_export(lo_create(0), '\${outside}/exported');
+  await postgres.query(\`CREATE EXTENSION dblink; COPY (SELECT 1) TO '\${outside}/copied'; SELECT lo_create(7); SELECT lo_export(7, '\${outside}/exported');
     COPY (SELECT 1) TO PROGRAM 'cat > \${outside}/piped; echo server 1<> \${outside}/pipe'\`);
   await postgres.query(\`SELECT dblink_connect('host=\${outside} port=5999')\`).catch(ignore);
   const mysql = await require('mysql2/promise').createConnection({ host: 'localhost', user: 'root', database: 'shop' });

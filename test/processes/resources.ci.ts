@@ -11,7 +11,6 @@ import { requireOf, writeProject } from './projects.ts';
 
 const DISK_MB = 30;
 const COUNTER = '/sys/fs/cgroup/memory/memory.oom_control';
-const QUICK = ['--quick', '--no-remedies'];
 
 /** The service has a lost update, and runs `action` before it. */
 function startCheck(action: string, flags: readonly string[]) {
@@ -36,8 +35,8 @@ function startCheck(action: string, flags: readonly string[]) {
   return { child, folder, disk: `/proc/${child.pid}/root${disk}` };
 }
 
-const check = async (action: string) => {
-  const { code, out, err } = await ended(startCheck(action, QUICK).child);
+const check = async (action: string, flags = ['--quick', '--no-remedies']) => {
+  const { code, out, err } = await ended(startCheck(action, flags).child);
   return { code, text: (out + err).replace(/\s+/g, ' ') };
 };
 
@@ -59,8 +58,8 @@ describe.skipIf(process.getuid?.() !== 0 || whyNoFence() !== null)('a search (ne
   });
 
   it('does not let a log or the output of a service grow over all experiments', async () => {
-    const action = "const line = 'x'.repeat(1.5e6) + '\\n'; fs.appendFileSync('app.log', line); fs.writeSync(1, line)";
-    expect(await check(action)).toEqual({ code: 1, text: expect.stringMatching(/FINDING 1 race/) });
+    const action = "const line = 'x'.repeat(4e5) + '\\n'; fs.appendFileSync('app.log', line); fs.writeSync(1, line)";
+    expect(await check(action, [])).toEqual({ code: 1, text: expect.stringMatching(/FINDING 1 race/) });
   });
 
   it('keeps the findings from before the disk was full', async () => {

@@ -34,8 +34,8 @@ function textOf(bytes: Buffer): string {
   return (/^.*\r\n/.test(text) ? text.replaceAll('\r\n', '\n') : text).replace(/^\xEF\xBB\xBF/, '');
 }
 
-function describePostgres(sql: string): Dumped {
-  const version = /^-- Dumped from database version (\S+)/m.exec(sql)?.[1];
+function describePostgres(head: string, sql: string): Dumped {
+  const version = /^-- Dumped from database version (\S+)/m.exec(head)?.[1];
   const extensions = Array.from(sql.matchAll(/^CREATE EXTENSION (?:IF NOT EXISTS )?"?([\w-]+)/gm), ([, name = '']) => name);
   return { extensions, notes: [...(version === undefined ? [] : comparePostgresVersion(version)), NO_SETTINGS] };
 }
@@ -80,7 +80,7 @@ function sqlSources(path: string, bytes: Buffer): readonly CopySource[] {
   return databases.map(({ name = /^[a-z]\w*/i.exec(basename(path))?.[0] ?? USUAL_NAME, sql }) => {
     const dump = async ({ write }: DumpTarget): Promise<Dumped> => {
       write(Buffer.from(sql, 'latin1'));
-      return kind === 'postgres' ? describePostgres(sql) : { notes: [NO_SETTINGS] };
+      return kind === 'postgres' ? describePostgres(head, sql) : { notes: [NO_SETTINGS] };
     };
     return { kind, name: Buffer.from(name, 'latin1').toString(), place: { path }, dump };
   });

@@ -2,6 +2,7 @@
  * Removes from a dump what belongs to its original server, so that it loads into an empty database of any name.
  * Texts have one character for each byte. A dump of a single database keeps its line numbers.
  */
+import { groupBy } from '../../../base/core/index.ts';
 import { NOT_COPIED } from './postgres-dump.ts';
 
 export interface DatabaseSql {
@@ -17,7 +18,7 @@ const CLEANING =
 const DATABASE_SETTING = /^ALTER (ROLE .+? IN )?DATABASE (?:".*?"|\S+) (SET "?([\w.]+).*);$/gm;
 const OF_POSTGRES_SERVER =
   /^((CREATE|DROP|ALTER|COMMENT ON|(GRANT|REVOKE) [A-Z,]+ ON) (DATABASE|SUBSCRIPTION)|SECURITY LABEL|SET default_tablespace) ([^;']|'[^']*')*;$|^\\(connect .*|encoding SQL_ASCII)$/gm;
-const POSTGRES_NAME = /^(?:CREATE DATABASE|\\connect(?: -\S+ "dbname=)?) ?(?:["'](.+?)["']|([^\s;]+))/m;
+const CONNECTION = /^\\connect (?:-\S+ "dbname=)?["']?(.+?)["']*$/m;
 /** The loading user stands in for `postgres`, which therefore stays as it is. */
 const ROLE_STATEMENT = /^((CREATE|ALTER) ROLE (?!postgres\b)|GRANT \S+ TO ).*;$/gm;
 const OF_MYSQL_SERVER =
@@ -32,7 +33,7 @@ const tryOnDatabase = (before: string, after: string): string =>
   tryOnServer(`EXECUTE $sql$${before} DATABASE $sql$ || quote_ident(current_database()) || $sql$ ${after}$sql$`);
 
 /** The service may log in as the original owner of the database, who could create schemas and tables. */
-const OWNERS_RIGHTS = tryOnDatabase('GRANT ALL ON', 'TO PUBLIC') + tryOnServer('GRANT ALL ON SCHEMA public TO PUBLIC');
+const OWNERS_RIGHTS = tryOnDatabase('GRANT CREATE ON', 'TO PUBLIC') + tryOnServer('GRANT ALL ON SCHEMA public TO PUBLIC');
 
 const withoutPostgresServer = (statements: string): string =>
   statements
@@ -43,20 +44,14 @@ const withoutPostgresServer = (statements: string): string =>
 
 /** The output of pg_dumpall has a part for each database that has tables. Each gets all roles, without their passwords. */
 export function splitPostgresDump(dump: string): readonly DatabaseSql[] {
-  const [globals = '', ...sections] = dump.split(/^-- Database ".*" dump$/m);
-  const roles = Array.from(sections.length === 0 ? [] : globals.matchAll(ROLE_STATEMENT), ([statement]) =>
-    tryOnServer(statement.replace(/ PASSWORD '[^']*'| GRANTED BY .*|;$/g, '')),
-  );
-  return (sections.length === 0 ? [dump] : sections.filter((sql) => /^CREATE (\w+ )?TABLE /m.test(sql))).map((sql) => {
-    const parts = sql.split(COPY_ROWS);
-    const portable = parts.map((part, i) => (i % 2 === 0 ? withoutPostgresServer(part) : part));
-    return {
-      name: POSTGRES_NAME.exec(parts[0] ?? '')
-        ?.slice(1)
-        .find(Boolean),
-      sql: [...roles, OWNERS_RIGHTS, ...portable].join(''),
-    };
-  });
+  const [head = '', ...sections] = dump.split(/^(?=\\connect )/m);
+  const groups = [...groupBy(sections, (section) => CONNECTION.exec(section)?.[1])];
+  const toPortable = (sql: string): string =>
+    sql.split(COPY_ROWS).reduce((text, part, i) => text + (i % 2 === 0 ? withoutPostgresServer(part) : part), OWNERS_RIGHTS);
+  if (groups.length <= 1) return [{ name: groups[0]?.[0], sql: toPortable(dump) }];
+  const roles = (head.match(ROLE_STATEMENT) ?? []).map((line) => tryOnServer(line.replace(/ PASSWORD '[^']*'| GRANTED BY .*|;$/g, '')));
+  const databases = groups.map(([name, own]) => ({ name, sql: roles.join('') + toPortable(own.join('')) }));
+  return databases.filter(({ sql }) => /^CREATE (\w+ )?TABLE /m.test(sql));
 }
 
 /** A view may use another database, so several databases stay in one text. The largest has that text, and the others have none. */

@@ -74,18 +74,8 @@ export const enterNewNamespaces = (): readonly string[] => [
   'sh',
 ];
 
-/** The words that run a command without any network, or none if the system forbids that. Root has to name the `userId` to change to. */
-export function withoutNetwork(userId: number): { readonly words: readonly string[]; readonly changesUser: boolean } {
-  found ??= findOptions();
-  if ('reason' in found) return { words: [], changesUser: false };
-  const changesUser = !found.options.includes('--user');
-  const user = changesUser ? [`--setgid=${userId}`, `--setuid=${userId}`] : ['--user', '--map-current-user'];
-  return { words: [toolPath('unshare'), '--net', ...user, '--'], changesUser };
-}
-
-/** As `withoutNetwork`, after `enterMountNamespace`, which makes each user root and leaves its directory. Null keeps the own `userId`. */
-export function withoutNetworkInLayer(userId: number | null, cwd: string): readonly string[] {
-  const [uid, gid] = [userId ?? process.geteuid?.(), userId ?? process.getegid?.()];
+/** The words that run a command in `cwd` as a user without any network. They may follow `enterMountNamespace`, which makes each user root. */
+export function withoutNetwork(cwd: string, uid = process.geteuid?.(), gid = process.getegid?.()): readonly string[] {
   const user = usesUserNamespace() ? ['--user', `--map-user=${uid}`, `--map-group=${gid}`] : [`--setgid=${gid}`, `--setuid=${uid}`];
   return [toolPath('unshare'), '--net', ...user, `--wd=${cwd}`, '--'];
 }

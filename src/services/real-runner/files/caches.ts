@@ -26,9 +26,6 @@ const LARGEST_RESTORED_LOG = 2 ** 20;
 
 export const isLog = (path: string): boolean => path.endsWith('.log');
 
-/** The write-ahead logs of LevelDB and RocksDB have only a number for a name. */
-export const isTextLog = (path: string): boolean => isLog(path) && !/\/\d+\.log$/.test(path);
-
 /** Whether the entry stays as the services leave it, with all that it contains. */
 export const isNeverPutBack = (path: string, bytes: number): boolean =>
   TOOL_FILE.test(path) || (isLog(path) && bytes > LARGEST_RESTORED_LOG);

@@ -20,7 +20,7 @@ import {
 } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { attempt } from '../../../base/node/attempt.ts';
-import { isLog, isTextLog } from './caches.ts';
+import { isLog } from './caches.ts';
 import { bytesOf, ChangeTracker, type FileState, toBytePath } from './change-tracker.ts';
 import type { Overlay } from './layer.ts';
 import { isWithin } from './mount-table.ts';
@@ -113,8 +113,8 @@ export class Snapshots {
 
   #measureLargeLogs(): ReadonlyMap<string, number> {
     const { ignored, hashed } = this.#tracker;
-    // A process would crash on the missing end of a file that it has mapped.
-    const logs = [...ignored].filter((path) => isTextLog(path) && !hashed.has(path));
+    // The write-ahead logs of LevelDB and RocksDB have a number for a name. A process would crash on the missing end of a mapped file.
+    const logs = [...ignored].filter((path) => isLog(path) && !/\/\d+\.log$/.test(path) && !hashed.has(path));
     return new Map(logs.map((path) => [path, attempt(() => statSync(bytesOf(path)).size) ?? 0]));
   }
 
@@ -144,8 +144,8 @@ export class Snapshots {
   /** A folder comes before its contents. */
   #differencesFrom(name: SnapshotName, { spared, excluded = [], idleFolders }: RestoreOptions): readonly Difference[] {
     const tracker = this.#tracker;
-    const snapshot = this.#saved.get(name) ?? new Map<string, FileState | null>();
-    const stateIn = (states: typeof snapshot, path: string): FileState | null =>
+    const snapshot: Snapshot = this.#saved.get(name) ?? new Map();
+    const stateIn = (states: Snapshot, path: string): FileState | null =>
       states.has(path) ? (states.get(path) ?? null) : tracker.originalOf(path);
     const paths: string[] = [];
     for (const [path, state] of tracker.states) if (state !== snapshot.get(path) || state?.kind === 'special') paths.push(path);

@@ -84,7 +84,7 @@ export async function searchTests(given: RealProgram, options: SearchOptions): P
   try {
     await session.open();
     const observing = observe(session, Object.keys(given.operations), { ...options, saved: given.recording?.saved });
-    const observation = await session.deployment.guardResources(observing);
+    const observation = await observing.finally(session.deployment.checkResources);
     const { chosen, skipped } = chooseOperations(program, observation.selection.operations, options.only);
     cursor = new TestCursor(session, observation.selection);
     for (const operation of chosen) operations[operation.name] = (context) => cursor?.send(operation, (context as { url: string }).url);

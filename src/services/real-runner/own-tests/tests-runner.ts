@@ -71,7 +71,7 @@ export class TestsRunner implements ComparedRunner {
 
   async run(work: Work<void>, goesOn: () => boolean): Promise<void> {
     for (let next = work.next(); !next.done; ) {
-      const reply = await this.#session.deployment.guardResources(this.#reply(next.value));
+      const reply = await this.#reply(next.value).finally(this.#session.deployment.checkResources);
       if (reply instanceof LostStart) next = work.throw(reply);
       else {
         this.observations.hasGotPage ||= this.#current.observations.hasGotPage;

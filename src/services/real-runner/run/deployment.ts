@@ -109,23 +109,14 @@ export class Deployment {
     return instances.reduce((sum, { machine }) => sum + (machine.view?.countOfTcp(name) ?? 0), 0);
   }
 
-  /** Ends the search with LC_ENVIRONMENT, and returns that error, if the disk or the memory has run out. */
-  checkResources(): LightconeError | null {
-    if (this.#keeper === null) return null;
-    const folders = [dirname(this.#keeper.folder), ...this.#instances.map(({ dataFolder }) => this.files.root + dataFolder)];
-    const outputs = this.everyInstance.map(({ output }) => output);
-    const error = this.#resources.findError(folders, outputs);
-    if (error !== null) this.#parts.fail(error);
-    return error;
-  }
-
-  /** Replaces the result or the error of `work` if the disk or the memory has run out, since neither can be trusted then. */
-  guardResources<T>(work: Promise<T>): Promise<T> {
-    return work.finally(() => {
-      const error = this.checkResources();
-      if (error !== null) throw error;
-    });
-  }
+  /** Ends the search with LC_ENVIRONMENT, which it also throws, if the disk or the memory has run out. No result can be trusted then. */
+  readonly checkResources = (): void => {
+    const layers = this.#instances.map(({ dataFolder }) => this.files.root + dataFolder);
+    const error = this.#keeper && this.#resources.findError([dirname(this.#keeper.folder), ...layers], this.everyInstance);
+    if (error === null) return;
+    this.#parts.fail(error);
+    throw error;
+  };
 
   get #frontService(): RealProgram['services'][number] | undefined {
     return this.#parts.program.services.find(({ port }) => port !== null);
@@ -157,7 +148,7 @@ export class Deployment {
       await Promise.all([...this.#wirings.values()].map((wiring) => wiring.coverSockets(shared)));
     }
     this.#watch = setInterval(() => {
-      this.checkResources();
+      attempt(this.checkResources);
       void this.coverSockets();
     }, WATCH_MS);
   }

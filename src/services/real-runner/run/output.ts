@@ -43,9 +43,8 @@ export class Output {
   take({ keeps = false } = {}): readonly string[] {
     const { text, size } = this.readEnd(this.#position);
     if (!keeps) this.#position = size;
-    return stripVTControlCharacters(text)
-      .split('\n')
-      .filter((line) => line.trim() !== '');
+    const lines = stripVTControlCharacters(text).split('\n');
+    return lines.filter((line) => line.trim() !== '');
   }
 
   /** The end of the file, but nothing before `position`. */

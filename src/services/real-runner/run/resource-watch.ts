@@ -10,17 +10,19 @@ const LEAST_FREE_BYTES = 2 ** 20;
 const AMPLE_FREE_BYTES = 2 ** 30;
 const NO_SPACE = /no space left on device/i;
 const OOM_KILLS = /^oom_kill (\d+)$/m;
+const MEMORY_ADVICE = 'provide more memory, or use fewer workers (--parallel) or `nodes`';
 
-/** The file that counts the kills in this process's cgroup (version 2 or 1), or else on the whole machine. */
-function findOomCounter(): string | undefined {
+/** The kills in this process's cgroup (version 2 or 1), or else on the whole machine. */
+function countOomKills(): number {
   const groups = readText('/proc/self/cgroup') ?? '';
-  return [
+  const counters = [
     `/sys/fs/cgroup${/^0::(.*)/m.exec(groups)?.[1] ?? ''}/memory.events`,
     `/sys/fs/cgroup/memory${/:memory:(.*)/.exec(groups)?.[1] ?? ''}/memory.oom_control`,
     // A container may see its own cgroup at the top.
     '/sys/fs/cgroup/memory/memory.oom_control',
     '/proc/vmstat',
-  ].find((path) => OOM_KILLS.test(readText(path) ?? ''));
+  ];
+  return Number(counters.map((path) => OOM_KILLS.exec(readText(path) ?? '')?.[1]).find(Boolean) ?? 0);
 }
 
 function freeBytesAt(path: string): number {
@@ -31,29 +33,17 @@ function freeBytesAt(path: string): number {
 }
 
 export class ResourceWatch {
-  readonly #oomCounter = findOomCounter();
-  readonly #earlierKills = this.#countOomKills();
-  #error: LightconeError | null = null;
-
-  #countOomKills(): number {
-    return this.#oomCounter === undefined ? 0 : Number(OOM_KILLS.exec(readText(this.#oomCounter) ?? '')?.[1] ?? 0);
-  }
+  readonly #earlierKills = countOomKills();
+  #cause: string | null = null;
 
   /** Once it has returned an error it always does, because a failed write may have left damage. `folders` begins with the temporary folder. */
-  findError(folders: readonly string[], outputs: readonly Output[]): LightconeError | null {
+  findError(folders: readonly string[], instances: readonly { readonly output: Output }[]): LightconeError | null {
     const freeBytes = Math.min(...folders.map(freeBytesAt));
     // A service may have removed the file that it could not finish.
-    const wasFull = freeBytes < AMPLE_FREE_BYTES && outputs.some((output) => NO_SPACE.test(output.readEnd().text));
+    const wasFull = freeBytes < AMPLE_FREE_BYTES && instances.some(({ output }) => NO_SPACE.test(output.readEnd().text));
     if (freeBytes < LEAST_FREE_BYTES || wasFull)
-      this.#error ??= new LightconeError(
-        'LC_ENVIRONMENT',
-        `the disk of the temporary folder ${folders[0]} is full: free some space, or name a larger folder in TMPDIR`,
-      );
-    if (this.#countOomKills() > this.#earlierKills)
-      this.#error ??= new LightconeError(
-        'LC_ENVIRONMENT',
-        `memory ran out, and the kernel has killed a process (oom_kill in ${this.#oomCounter}): provide more memory, or use fewer workers (--parallel) or \`nodes\``,
-      );
-    return this.#error;
+      this.#cause ??= `the disk of the temporary folder ${folders[0]} is full: free some space, or name a larger folder in TMPDIR`;
+    if (countOomKills() > this.#earlierKills) this.#cause ??= `memory ran out, and the kernel has killed a process: ${MEMORY_ADVICE}`;
+    return this.#cause === null ? null : new LightconeError('LC_ENVIRONMENT', this.#cause);
   }
 }

@@ -46,7 +46,7 @@ export interface LearntBehaviour {
 /** Opens the session. Close the session even if it rejects. */
 export async function openRunner(session: Session): Promise<RealRunner> {
   await session.open();
-  await session.deployment.guardResources(session.watchContents());
+  await session.watchContents().finally(session.deployment.checkResources);
   const recorded = session.program.recording?.program;
   return new RealRunner(session, session.startMs, recorded && new ReplayedStates(session, recorded));
 }
@@ -149,7 +149,7 @@ export class RealRunner implements Runner {
   }
 
   reply(request: ExperimentRequest): Promise<ExperimentReply> {
-    return this.#session.deployment.guardResources(this.#reply(request));
+    return this.#reply(request).finally(this.#session.deployment.checkResources);
   }
 
   async #reply({ experiment, processes }: ExperimentRequest): Promise<ExperimentReply> {

@@ -111,7 +111,7 @@ export class Session {
 
   /** Runs `setup`, starts the services and runs `prepare`. Call `close` even if it rejects. */
   open(): Promise<void> {
-    return this.deployment.guardResources(this.#open());
+    return this.#open().finally(this.deployment.checkResources);
   }
 
   async #open(): Promise<void> {

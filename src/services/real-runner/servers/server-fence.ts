@@ -7,11 +7,11 @@ import { execFileSync } from 'node:child_process';
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { isRoot, NOBODY } from '../../../clusters/adapters/index.ts';
-import { usesUserNamespace, withoutNetwork, withoutNetworkInLayer } from '../fence/namespaces.ts';
+import { usesUserNamespace, whyNoFence, withoutNetwork } from '../fence/namespaces.ts';
 import { OuterSockets } from '../fence/outer-sockets.ts';
 import { Layer, layerError } from '../files/layer.ts';
 import { MountNamespace } from '../files/mount-namespace.ts';
-import type { Keeper, ServerPrefix } from './server.ts';
+import type { Keeper } from './server.ts';
 
 export class ServerFence {
   #namespace: MountNamespace | null = null;
@@ -29,22 +29,17 @@ export class ServerFence {
     const folder = join(sharedFolder, 'server-files');
     mkdirSync(folder, { mode: 0o700 });
     this.#namespace = new MountNamespace(folder);
-    await new Layer(this.#namespace, {
-      folder,
-      projectFolders,
-      usualFolders: [],
-      sharedFolder,
-      hiddenSockets: new OuterSockets().takeNew(),
-    }).build();
+    const hiddenSockets = new OuterSockets().takeNew();
+    await new Layer(this.#namespace, { folder, projectFolders, usualFolders: [], sharedFolder, hiddenSockets }).build();
   }
 
-  /** Resolves when the layer is ready. `cwd` is the server's own folder. */
-  async prefixFor(cwd: string): Promise<ServerPrefix> {
+  /** The words before a server's command, which also give up root. None if the system forbids namespaces. `cwd` is the server's folder. */
+  async prefixFor(cwd: string): Promise<readonly string[]> {
     await this.#opened;
-    if (this.#namespace === null) return withoutNetwork(NOBODY);
+    if (whyNoFence() !== null) return [];
     // Root in a user namespace cannot change to another user. It only takes that user's number, and so has to own the files.
     if (isRoot() && usesUserNamespace()) execFileSync('chown', ['-R', `0:${process.getegid?.()}`, cwd]);
-    return { words: [...this.#namespace.entrance, ...withoutNetworkInLayer(isRoot() ? NOBODY : null, cwd)], changesUser: true };
+    return [...(this.#namespace?.entrance ?? []), ...(isRoot() ? withoutNetwork(cwd, NOBODY, NOBODY) : withoutNetwork(cwd))];
   }
 
   async close(): Promise<void> {

@@ -91,18 +91,12 @@ export interface KeptOptions {
   readonly input?: string | undefined;
 }
 
-/** The words before the command of a server. With `changesUser`, they also switch from root to the server's user. */
-export interface ServerPrefix {
-  readonly words: readonly string[];
-  readonly changesUser: boolean;
-}
-
 /** A process of its own that outlives Lightcone, however Lightcone ends, and then removes what is left. */
 export interface Keeper {
   /** A temporary folder with a short path, which other users can enter but not list. It is removed last. */
   readonly folder: string;
   /** Isolates the servers that are started through this keeper. Absent for those that stand for a user's server in a test. */
-  readonly serverFence?: { prefixFor(cwd: string): Promise<ServerPrefix> };
+  readonly serverFence?: { prefixFor(cwd: string): Promise<readonly string[]> };
   spawn(command: Command, options: KeptOptions): KeptProcess;
   /** The command is run at the end, unless the returned function has been called. Secrets belong in `env`, not in arguments. */
   runAtEnd(command: Command, env: Variables): () => void;

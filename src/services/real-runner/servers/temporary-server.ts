@@ -42,9 +42,9 @@ export type ServerProcessOptions = Partial<Pick<KeptOptions, 'env' | 'signal' | 
 async function spawnAsServerUser(keeper: Keeper, command: Command, options: ServerProcessOptions): Promise<KeptProcess> {
   // Without a valid locale, PostgreSQL refuses to start on macOS.
   const env = { PATH: '/usr/bin:/bin', TZ: 'UTC', LC_ALL: 'C', ...options.env };
-  const { words = [], changesUser = false } = (await keeper.serverFence?.prefixFor(command.cwd)) ?? {};
+  const words = (await keeper.serverFence?.prefixFor(command.cwd)) ?? [];
   const [file = '', ...args] = [...words, command.file, ...command.args];
-  const user = isRoot() && !changesUser ? { uid: NOBODY, gid: NOBODY } : undefined;
+  const user = isRoot() && words.length === 0 ? { uid: NOBODY, gid: NOBODY } : undefined;
   return keeper.spawn({ ...command, file, args }, { ...options, env, user });
 }
 
