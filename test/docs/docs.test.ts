@@ -98,7 +98,7 @@ describe('the manual', () => {
   });
 
   it('leaves the earlier releases of Lightcone to the upgrade notes', () => {
-    const mentions = named(/\b((?:earlier|former)\s+releases?|832b9c7|c06e937|0343bf1b|034662f3|04e750d8|46d25837)\b/gi);
+    const mentions = named(/\b((?:earlier|former)\s+releases?|832b9c7|c06e937|0343bf1b|034662f3|04e750d8|46d25837|b0ce01f2)\b/gi);
     expect(mentions.filter(([path]) => /^docs\/(guides|reference)\//.test(path))).toEqual([]);
   });
 
