@@ -16,6 +16,7 @@ export const clocks: Requirement = { binary: 'libfaketimeMT.so.1', paths: ['/usr
 /** Checks rules for Prometheus. */
 const promtool: Requirement = { binary: 'promtool', package: 'prometheus' };
 export const mariadbd: Requirement = { binary: 'mariadbd', paths: ['/usr/sbin'], package: 'mariadb-server-core' };
+export const mariadbDump: Requirement = { binary: 'mariadb-dump', package: 'mariadb-client' };
 export const pgbouncer: Requirement = { binary: 'pgbouncer', paths: ['/usr/sbin'], package: 'pgbouncer' };
 export const patroni: Requirement = { binary: 'patroni', package: 'patroni' };
 export const etcdctl: Requirement = { binary: 'etcdctl', package: 'etcd-client' };
@@ -45,7 +46,7 @@ function missingFromDebian(): Missing[] {
     .filter(({ missing }) => missing.length > 0)
     .map(({ system, missing }) => ({ name: system, packages: [...new Set(missing.map((requirement) => requirement.package))] }));
   const others = { browser, clocks, promtool, patroni, pgbouncer, etcdctl, mariadbd, nftables, 'clang-format': clangFormat };
-  for (const [name, requirement] of Object.entries({ ...others, django, psycopg2, gunicorn, php, phpMysql, phpPostgres }))
+  for (const [name, requirement] of Object.entries({ ...others, mariadbDump, django, psycopg2, gunicorn, php, phpMysql, phpPostgres }))
     if (findBinary(requirement) === null) lacking.push({ name, packages: [requirement.package] });
   return lacking;
 }

@@ -9,7 +9,9 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { findBinary } from '../../src/clusters/adapters/index.ts';
 import { findPostgresTool } from '../../src/services/real-runner/copies/postgres-dump.ts';
 import { CopyDraft, sourcesOfDump, tryProcesses, whyNoFence } from '../../src/services/real-runner/index.ts';
+import { withSession } from '../../src/services/real-runner/servers/postgres/sessions.ts';
 import { startKeeper, startUsersServer } from '../../src/services/real-runner/testing.ts';
+import * as servers from '../../tools/servers.ts';
 import { PASSWORD, startUsersPostgres, type UsersPostgres } from '../support/users-postgres.ts';
 import { programIn, writeProject } from './projects.ts';
 
@@ -28,20 +30,39 @@ async function load(kind: Kind, write: (path: string) => unknown, read: (url: st
   const setup = async (addresses: Addresses) => {
     found = await read(addresses[kind].url);
   };
-  const servers = databases && { [kind]: { databases } };
-  const definition = { entry: './server.cjs', nodes: 1, databases: [kind], servers, copy: './copy', setup, operations: { none() {} } };
+  const named = databases && { [kind]: { databases } };
+  const definition = {
+    entry: './server.cjs',
+    nodes: 1,
+    databases: [kind],
+    servers: named,
+    copy: './copy',
+    setup,
+    operations: { none() {} },
+  };
   const trial = await tryProcesses(programIn(folder, definition), { isFenced: true }, async () => 0, { onPrinted() {} });
   if ('error' in trial) throw trial.error;
   return { names: sources.map(({ name }) => name), found };
 }
 
+const SCRIPT = `a script:
+CREATE DATABASE blog;
+\\connect blog
+\\restrict key
+SET transaction_timeout = 0;
+SELECT pg_catalog.set_config('search_path', '', false);
+ALTER DATABASE blog SET work_mem = 1;
+COPY posts FROM stdin;
+\\.
+`;
 /** The rows look like statements that a dump loses. */
-const NOTES = ['DROP DATABASE shop;', 'CREATE SCHEMA public;', 'é\r\n'];
-const POSTGRES_DATA = `CREATE ROLE staff ROLE plain; ALTER ROLE plain IN DATABASE "my-shop" SET work_mem = '9MB';
+const NOTES = ['DROP DATABASE shop;', 'CREATE SCHEMA public;', 'é\r\n', SCRIPT];
+const POSTGRES_DATA = `CREATE ROLE staff; CREATE ROLE "night staff" ROLE plain; ALTER ROLE plain IN DATABASE "my-shop" SET work_mem = '9MB';
+  ALTER ROLE plain SET session_preload_libraries = missing; ALTER ROLE postgres SET work_mem = '7MB';
   ALTER DATABASE "my-shop" OWNER TO plain; ALTER DATABASE "my-shop" SET timezone = 'Asia/Tokyo';
   COMMENT ON DATABASE "my-shop" IS 'two;\nlines'; SET ROLE plain;
   CREATE TABLE notes (title text PRIMARY KEY, size int) TABLESPACE fast; GRANT SELECT ON notes TO staff;
-  INSERT INTO notes VALUES ('${NOTES.join("'), ('")}'); CREATE VIEW sizes AS SELECT title, size FROM notes GROUP BY title;
+  INSERT INTO notes VALUES ('${NOTES.map((note) => note.replaceAll("'", "''")).join("'), ('")}'); CREATE VIEW sizes AS SELECT title, size FROM notes GROUP BY title;
   SELECT lo_from_bytea(4711, 'large'); RESET ROLE; ALTER DATABASE "my-shop" SET default_tablespace = fast`;
 
 describe.skipIf(whyNoFence() !== null)('a dump of PostgreSQL (needs the fence)', { timeout: 120_000 }, () => {
@@ -72,12 +93,15 @@ describe.skipIf(whyNoFence() !== null)('a dump of PostgreSQL (needs the fence)',
     await client.connect();
     await client.query('CREATE TABLE migrations ()');
     const { rows } = await client.query("SELECT array_agg(title) AS titles, current_setting('timezone') AS zone FROM sizes");
+    const memory = (await client.query('SHOW work_mem')).rows[0].work_mem;
     await client.end();
-    return { titles: rows[0].titles.sort(), hasSettings: rows[0].zone === 'Asia/Tokyo' };
+    return { titles: rows[0].titles.sort(), hasSettings: rows[0].zone === 'Asia/Tokyo' && memory === '9MB' };
   }
 
   it.each<[string, boolean, () => Buffer | string]>([
     ['one schema', false, () => dump('-n', 'public')],
+    ['--inserts --create', true, () => dump('--inserts', '--create')],
+    ['a dump without comments', false, () => String(dump()).replace(/^(--.*)?\n/gm, '')],
     ['--clean, with CRLF', false, () => withCrlf(dump('--clean'))],
     ['--use-set-session-authorization, in UTF-16', false, () => Buffer.from(`\uFEFF${dump('--use-set-session-authorization')}`, 'utf16le')],
     ['--create --clean --quote-all-identifiers', true, () => dump('--create', '--clean', '--if-exists', '--quote-all-identifiers')],
@@ -94,8 +118,16 @@ describe.skipIf(whyNoFence() !== null)('a dump of PostgreSQL (needs the fence)',
   });
 
   it('pg_dumpall gives a copy of each database that has tables', async () => {
-    const loaded = await load('postgres', (path) => run('pg_dumpall', '--clean', '-f', path), readNotes);
-    expect(loaded).toEqual({ names: ['my-shop', 'shop'], found: { titles: NOTES.toSorted(), hasSettings: true } });
+    const read = async (url: string) => {
+      const sql = `SELECT current_setting('work_mem') AS memory, pg_has_role('plain', 'night staff', 'member') AS member`;
+      return [await readNotes(url), (await withSession({ connectionString: url, ssl: false }, (client) => client.query(sql))).rows[0]];
+    };
+    const loaded = await load('postgres', (path) => run('pg_dumpall', '--clean', '-f', path), read);
+    const found = [
+      { titles: NOTES.toSorted(), hasSettings: true },
+      { memory: '7MB', member: true },
+    ];
+    expect(loaded).toEqual({ names: ['my-shop', 'shop'], found });
   });
 
   it.each<[string, () => Buffer, RegExp]>([
@@ -115,9 +147,7 @@ const MYSQL_DATA = `CREATE DATABASE blog; CREATE TABLE blog.posts (n int); CREAT
   CREATE VIEW blog.titles AS SELECT title FROM shop.notes; CREATE EVENT nightly ON SCHEDULE EVERY 1 DAY DO DELETE FROM shop.audit;
   ALTER DATABASE shop COLLATE utf8mb4_bin`;
 
-const [mariadbd, mariadbDump] = ['mariadbd', 'mariadb-dump'].map((binary) =>
-  findBinary({ binary, package: binary }, `${process.env.PATH}:/usr/sbin`),
-);
+const [mariadbd, mariadbDump] = [servers.mariadbd, servers.mariadbDump].map((requirement) => findBinary(requirement));
 
 describe.skipIf(whyNoFence() !== null || !mariadbd || !mariadbDump)('a dump of MariaDB (needs mariadb-dump)', { timeout: 120_000 }, () => {
   let keeper: Awaited<ReturnType<typeof startKeeper>>;
@@ -150,5 +180,12 @@ describe.skipIf(whyNoFence() !== null || !mariadbd || !mariadbDump)('a dump of M
     const write = (path: string) => execFileSync(String(mariadbDump), [...login, ...options.split(' '), '-r', path], { env });
     const found = [{ title: 'shop.audit', bytes: '00FF0D0A', audited: 'NEW' }];
     expect(await load('mysql', write, useTrigger, databases)).toEqual({ names, found });
+  });
+
+  it('an export of Adminer loads, which drops its database first', async () => {
+    const sql = `-- Adminer MySQL dump\nDROP DATABASE IF EXISTS \`shop\`;\nCREATE DATABASE \`shop\`;\nUSE \`shop\`;
+      CREATE TABLE notes (title text, bytes blob DEFAULT 'a'); CREATE TABLE audit SELECT 'old' AS title;`;
+    const { found } = await load('mysql', (path) => writeFileSync(path, sql), useTrigger);
+    expect(found).toEqual([{ title: 'new', bytes: '61', audited: 'old' }]);
   });
 });

@@ -1,11 +1,13 @@
 /** The parts of a file that psql would carry out itself: the rows of `COPY`, and its commands that begin with a backslash. */
 import { existsSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
-import { findParts, lineAt, lineBreaksOf, maskSql, type SqlFile, unreadable } from './sql-file.ts';
+import { findParts, lineAt, lineBreaksOf, maskSql, POSTGRES_PARTS, type SqlFile, unreadable } from './sql-file.ts';
 
 /** What pg_dump writes for psql, and a setting that servers before 17 do not know. */
-const DUMP_PREAMBLE = /^(\\(un)?restrict \w+|SET transaction_timeout = 0;)[ \t]*$/gm;
+const DUMP_PREAMBLE = /^(\\(un)?restrict \w+|SET transaction_timeout = 0;)\s*$/;
 const COPY_WITH_ROWS = /^([ \t]*COPY\s[^;]{0,20000}?\sFROM\s+stdin\b[^;\n]*;[ \t]*\r?\n)([\s\S]*?)^\\\.[ \t]*$/gim;
+/** Comments, quoted text, lines for psql, and each COPY with its rows. What looks like a statement within them is none. */
+export const POSTGRES_DATA = new RegExp(`${POSTGRES_PARTS.source}|${COPY_WITH_ROWS.source}|^SET transaction_timeout = 0;`, 'gim');
 const COPY_FROM_STDIN = /\bCOPY\s[^;]*?\sFROM\s+stdin\b/gi;
 /** They change only what psql prints, or when it stops. */
 const WITHOUT_EFFECT =
@@ -16,11 +18,12 @@ export const countCopies = (sql: string): number => maskSql(sql, 'postgres').mat
 /** The statements stay on their lines. */
 export function takeCopyRows(text: string): { readonly statements: string; readonly copies: readonly string[] } {
   const copies: string[] = [];
-  const statements = text.replace(COPY_WITH_ROWS, (_, statement: string, rows: string) => {
+  const statements = text.replace(POSTGRES_DATA, (part, _tag, statement: string | undefined, rows: string) => {
+    if (statement === undefined) return DUMP_PREAMBLE.test(part) ? '' : part;
     copies.push(rows);
     return statement + lineBreaksOf(rows);
   });
-  return { statements: statements.replace(DUMP_PREAMBLE, ''), copies };
+  return { statements, copies };
 }
 
 const unquote = (word: string): string => word.replace(/;$/, '').replace(/^(["'])(.*)\1$/, '$2');

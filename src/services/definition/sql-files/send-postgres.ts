@@ -1,7 +1,7 @@
 /** Sends the SQL files of a setup to PostgreSQL. No public declaration may reach this file, because it needs the types of `pg`. */
 import type { Client } from 'pg';
 import { countCopies } from '../sql-files/psql.ts';
-import { lineBreaksOf, maskSql, type SqlFile } from '../sql-files/sql-file.ts';
+import { lineAt, lineBreaksOf, maskSql, type SqlFile } from '../sql-files/sql-file.ts';
 
 type Pg = typeof import('pg');
 
@@ -24,19 +24,19 @@ const missingRole = (error: unknown): string | undefined => /^role "(.+)" does n
 /** A file that does not is a single transaction, so a failure leaves nothing of it behind. */
 const commits = (sql: string): boolean => /(^|;)\s*commit\b/i.test(maskSql(sql, 'postgres'));
 
-/** Splits as psql does. Each statement is on the line that it has in the file. */
+/** Splits as psql does. */
 export function statementsOf(file: SqlFile): readonly SqlFile[] {
   const masked = `${maskSql(file.sql, 'postgres')};`;
   const [statements, copies] = [[] as SqlFile[], [...file.copies]];
-  let [start, parentheses, blocks, lineBreaks] = [0, 0, 0, ''];
+  let [start, parentheses, blocks, linesBefore] = [0, 0, 0, 0];
   for (const { 0: token, index } of masked.matchAll(/[();]|\b(begin\s+atomic|case|end)\b/gi)) {
     if (token === '(' || token === ')') parentheses += token === '(' ? 1 : -1;
     else if (token !== ';') blocks = Math.max(0, blocks + (/^end$/i.test(token) ? -1 : 1));
     else if ((parentheses <= 0 && blocks === 0) || index === masked.length - 1) {
       const sql = file.sql.slice(start, index + 1);
       if (masked.slice(start, index).trim() !== '')
-        statements.push({ path: file.path, sql: lineBreaks + sql, copies: copies.splice(0, countCopies(sql)) });
-      [start, lineBreaks] = [index + 1, lineBreaks + lineBreaksOf(sql)];
+        statements.push({ path: file.path, sql, linesBefore, copies: copies.splice(0, countCopies(sql)) });
+      [start, linesBefore] = [index + 1, linesBefore + lineBreaksOf(sql).length];
     }
   }
   return statements;
@@ -69,9 +69,10 @@ async function sendCreatingRoles(pg: Pg, client: Client, file: SqlFile): Promise
   }
 }
 
-function failureOf({ path, sql }: SqlFile, error: unknown): Error {
+function failureOf({ path, sql, linesBefore = 0 }: SqlFile, error: unknown): Error {
   const { message, position } = error as Error & { readonly position?: string };
-  const line = position === undefined ? '' : `:${[...sql].slice(0, Number(position)).join('').split('\n').length}`;
+  // The server counts a surrogate pair as one character.
+  const line = position === undefined ? '' : `:${linesBefore + lineAt(sql.replace(/[\uD800-\uDBFF]/g, ''), Number(position))}`;
   const psqlAdvice = /at or near "[\\:]"$/.test(message) ? '; commands and variables of psql are not available here' : '';
   return new Error(`${path}${line}: ${message}${missingRole(error) === undefined ? psqlAdvice : '; create it in an earlier file'}`, {
     cause: error,

@@ -10,6 +10,8 @@ export interface SqlFile {
   readonly sql: string;
   /** The rows of each `COPY ... FROM stdin`, in order. */
   readonly copies: readonly string[];
+  /** The lines of the file before `sql`, if that is only one of its statements. */
+  readonly linesBefore?: number;
   /** `sql` with one character for each byte. Present if the file is not UTF-8, as a MySQL dump of binary columns. */
   readonly bytes?: string;
   /** It runs in the session of the part before it, as after psql's `\i`. */
@@ -19,7 +21,7 @@ export interface SqlFile {
 }
 
 /** Comments, which may nest once, strings, quoted names, the bodies of functions, and lines for psql. */
-const POSTGRES_PARTS =
+export const POSTGRES_PARTS =
   /--.*|\/\*(?:\/\*[\s\S]*?\*\/|[\s\S])*?\*\/|\bE(?:'[\s\S]*?(?<!\\)(?:\\\\)*')+|'[^']*'|"[^"]*"|(?<!\w)(\$(?:[a-z_]\w*)?\$)[\s\S]*?\1|^[ \t]*\\.*/gim;
 /** Drizzle's breakpoints and MyBatis's markers are no comments to MySQL, but are meant as such. */
 const MYSQL_PARTS = new RegExp(`^[ \\t]*--.*|-->.*|${QUOTED.source}|${PLAIN_COMMENT.source}`, 'gm');

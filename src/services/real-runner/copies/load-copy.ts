@@ -1,12 +1,20 @@
 /** The step of `setup` that loads a copied database into its temporary server. */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { type CopiedDatabase, type DatabaseAddress, readWholeFile, SQL_LIBRARIES, sendSqlFiles } from '../../definition/index.ts';
+import {
+  type CopiedDatabase,
+  type DatabaseAddress,
+  POSTGRES_DATA,
+  readWholeFile,
+  SQL_LIBRARIES,
+  sendSqlFiles,
+} from '../../definition/index.ts';
 import type { DatabaseKind, RealSetupStep } from '../program.ts';
 import { withSession } from '../servers/postgres/sessions.ts';
 import { loadMongodb } from './mongodb-dump.ts';
 
-const EMPTY_SEARCH_PATH = /^SELECT pg_catalog\.set_config\('search_path', '', false\);/gm;
+const EMPTY_SEARCH_PATH = /^SELECT pg_catalog\.set_config\('search_path', '', false\);/;
+const DATA_OR_SEARCH_PATH = new RegExp(`${POSTGRES_DATA.source}|${EMPTY_SEARCH_PATH.source}`, POSTGRES_DATA.flags);
 const MISSING_EXTENSIONS = 'SELECT unnest($1::text[]) AS name EXCEPT SELECT name FROM pg_available_extensions';
 
 /** Without the fence, or on the server of `--database`, a foreign table or dblink would write to the user's real server. */
@@ -28,10 +36,9 @@ export const loadStepOf = (kind: DatabaseKind, folder: string, { name, file, ext
     if (kind !== 'postgres' && kind !== 'mysql') return loadMongodb({ host, port }, name, readFileSync(path));
     if (extensions.length > 0) await requireExtensions(url, extensions);
     // pg_dump empties the search path, in which the function of an index or a generated column may look for an extension.
-    const files = readWholeFile(path, kind).map((each) => ({
-      ...each,
-      sql: each.sql.replace(EMPTY_SEARCH_PATH, 'SET search_path = public, extensions;'),
-    }));
+    const withSearchPath = (sql: string): string =>
+      sql.replace(DATA_OR_SEARCH_PATH, (part) => part.replace(EMPTY_SEARCH_PATH, 'SET search_path = public, extensions;'));
+    const files = readWholeFile(path, kind).map((each) => (kind === 'postgres' ? { ...each, sql: withSearchPath(each.sql) } : each));
     await sendSqlFiles(kind, files, url, (await import(SQL_LIBRARIES[kind])).default);
     if (kind === 'postgres') await withSession({ connectionString: url, ssl: false }, (client) => client.query(CUT_LINKS));
   },

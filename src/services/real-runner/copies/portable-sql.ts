@@ -3,6 +3,7 @@
  * Texts have one character for each byte. A dump of a single database keeps its line numbers.
  */
 import { groupBy } from '../../../base/core/index.ts';
+import { POSTGRES_DATA } from '../../definition/index.ts';
 import { NOT_COPIED } from './postgres-dump.ts';
 
 export interface DatabaseSql {
@@ -11,21 +12,23 @@ export interface DatabaseSql {
   readonly sql: string;
 }
 
-const COPY_ROWS = /^(COPY .* FROM stdin;\n[\s\S]*?^\\\.$)/m;
 /** What `pg_dump --clean` puts before the first object. It fails in an empty database. */
 const CLEANING =
   /(?<=^SET row_security = off;\n\n)((DROP|ALTER|SELECT pg_catalog\.lo_unlink|-- \*not\*).*\n|CREATE OR REPLACE VIEW [^;]*;\n)+/gm;
-const DATABASE_SETTING = /^ALTER (ROLE .+? IN )?DATABASE (?:".*?"|\S+) (SET "?([\w.]+).*);$/gm;
+const SETTING = /^ALTER (?:ROLE (".*?"|\S+) )?(?:(?:IN )?DATABASE (?:".*?"|\S+) )?(SET "?([\w.]+).*);$/gm;
 const OF_POSTGRES_SERVER =
-  /^((CREATE|DROP|ALTER|COMMENT ON|(GRANT|REVOKE) [A-Z,]+ ON) (DATABASE|SUBSCRIPTION)|SECURITY LABEL|SET default_tablespace) ([^;']|'[^']*')*;$|^\\(connect .*|encoding SQL_ASCII)$/gm;
+  /^((CREATE|DROP|ALTER|COMMENT ON|(GRANT|REVOKE) [A-Z,]+ ON) (DATABASE|SUBSCRIPTION)|SECURITY LABEL|SET default_tablespace) ([^;']|'[^']*')*;$|^\\((connect|restrict|unrestrict) .*|encoding SQL_ASCII)$/gm;
 const CONNECTION = /^\\connect (?:-\S+ "dbname=)?["']?(.+?)["']*$/m;
-/** The loading user stands in for `postgres`, which therefore stays as it is. */
-const ROLE_STATEMENT = /^((CREATE|ALTER) ROLE (?!postgres\b)|GRANT \S+ TO ).*;$/gm;
+/** The loading user stands in for `postgres`, which therefore keeps its rights. */
+const ROLE_STATEMENT = /^(CREATE ROLE|ALTER ROLE (?!"?postgres"? )(".*?"|\S+) WITH|GRANT (".*?"|\S+) TO) .*;$/gm;
 const OF_MYSQL_SERVER =
-  /^(SET (@@GLOBAL\.|GLOBAL )GTID_\w+ ?=[^;]*|(CHANGE (MASTER|REPLICATION SOURCE) TO|\/\*!40000 DROP DATABASE) .*|(STOP|START) (SLAVE|REPLICA));$/gim;
+  /^(SET (@@GLOBAL\.|GLOBAL )GTID_\w+ ?=[^;]*|(CHANGE (MASTER|REPLICATION SOURCE) TO|(\/\*!40000 )?DROP DATABASE) .*|(STOP|START) (SLAVE|REPLICA));$/gim;
 const MYSQL_SYSTEM_DATABASE = /^(mysql|sys|(information|performance)_schema)$/;
 
-const blank = (text: string): string => text.replace(/[^\n]/g, '');
+/** Puts each string, body of a function and COPY on one line, so that no pattern finds a statement in it. PostgreSQL's texts have no NUL. */
+const foldData = (sql: string): string => sql.replace(POSTGRES_DATA, (part) => part.replaceAll('\n', '\0n').replaceAll('\r', '\0r'));
+const unfoldData = (sql: string): string => sql.replaceAll('\0n', '\n').replaceAll('\0r', '\r');
+const blank = (text: string): string => unfoldData(text).replace(/[^\n]/g, '');
 
 /** Ignores a failure: a role may exist already, a setting may be unknown, and the server of `--database` allows neither. */
 const tryOnServer = (body: string): string => `DO $do$ BEGIN ${body}; EXCEPTION WHEN OTHERS THEN NULL; END $do$;`;
@@ -35,23 +38,31 @@ const tryOnDatabase = (before: string, after: string): string =>
 /** The service may log in as the original owner of the database, who could create schemas and tables. */
 const OWNERS_RIGHTS = tryOnDatabase('GRANT CREATE ON', 'TO PUBLIC') + tryOnServer('GRANT ALL ON SCHEMA public TO PUBLIC');
 
+/** Takes a match of `SETTING`. The setting of a role applies to the copied database alone. */
+function toPortableSetting(_statement: string, role: string | undefined, setting = '', name = ''): string {
+  if (NOT_COPIED.test(name)) return '';
+  if (role === undefined) return tryOnDatabase('ALTER', setting);
+  const roles = /^"?postgres"?$/.test(role) ? [role, 'CURRENT_USER'] : [role];
+  return tryOnServer(`CREATE ROLE ${role} LOGIN`) + roles.map((each) => tryOnDatabase(`ALTER ROLE ${each} IN`, setting)).join('');
+}
+
 const withoutPostgresServer = (statements: string): string =>
   statements
     .replace(CLEANING, blank)
     .replace(/^CREATE SCHEMA (?="?public"?;$)/m, '$&IF NOT EXISTS ')
-    .replace(DATABASE_SETTING, (_, role = '', setting, name) => (NOT_COPIED.test(name) ? '' : tryOnDatabase(`ALTER ${role}`, setting)))
+    .replace(SETTING, toPortableSetting)
     .replace(OF_POSTGRES_SERVER, blank);
 
 /** The output of pg_dumpall has a part for each database that has tables. Each gets all roles, without their passwords. */
 export function splitPostgresDump(dump: string): readonly DatabaseSql[] {
-  const [head = '', ...sections] = dump.split(/^(?=\\connect )/m);
+  const [head = '', ...sections] = foldData(dump).split(/^(?=\\connect )/m);
   const groups = [...groupBy(sections, (section) => CONNECTION.exec(section)?.[1])];
-  const toPortable = (sql: string): string =>
-    sql.split(COPY_ROWS).reduce((text, part, i) => text + (i % 2 === 0 ? withoutPostgresServer(part) : part), OWNERS_RIGHTS);
-  if (groups.length <= 1) return [{ name: groups[0]?.[0], sql: toPortable(dump) }];
+  const toPortable = (parts: readonly string[]): string => unfoldData(OWNERS_RIGHTS + withoutPostgresServer(parts.join('')));
+  if (groups.length <= 1) return [{ name: groups[0]?.[0], sql: toPortable([head, ...sections]) }];
   const roles = (head.match(ROLE_STATEMENT) ?? []).map((line) => tryOnServer(line.replace(/ PASSWORD '[^']*'| GRANTED BY .*|;$/g, '')));
-  const databases = groups.map(([name, own]) => ({ name, sql: roles.join('') + toPortable(own.join('')) }));
-  return databases.filter(({ sql }) => /^CREATE (\w+ )?TABLE /m.test(sql));
+  const ofServer = [...roles, ...(head.match(SETTING) ?? [])].map((line) => `${line}\n`);
+  const withTables = groups.filter(([, own]) => own.some((section) => /^CREATE (\w+ )?TABLE /m.test(section)));
+  return withTables.map(([name, own]) => ({ name, sql: toPortable([...ofServer, ...own]) }));
 }
 
 /** A view may use another database, so several databases stay in one text. The largest has that text, and the others have none. */

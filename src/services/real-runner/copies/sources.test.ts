@@ -27,6 +27,10 @@ it('a URL names its server and its database, whatever its password is', () => {
   fc.assert(property, { seed: 1 });
 });
 
+it('of several hosts in the parameters of a URL, the first counts', () => {
+  expect(sourceOfUrl('postgres:///shop?host=first,second&port=1,2').place).toEqual({ host: 'first', port: 1 });
+});
+
 it('no part of an unencoded password is taken for the host or the database', () => {
   const passwords = fc.string({ unit: fc.constantFrom('@', '/', '?', ':', '=', ',', '#', 'part', '44'), maxLength: 12 });
   const readUrl = (password: string): unknown => {

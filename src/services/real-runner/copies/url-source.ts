@@ -35,7 +35,7 @@ function tlsModeOf(parameters: URLSearchParams): 'require' | 'verify-full' | und
 
 function postgresAccess({ host: given, port, user, password, name, parameters }: UrlParts): Access {
   const socketFolder = ['/run/postgresql', '/tmp'].find((folder) => existsSync(`${folder}/.s.PGSQL.${port}`));
-  const host = parameters.get('host') ?? (given || (socketFolder ?? 'localhost'));
+  const host = parameters.get('host')?.split(',')[0] ?? (given || (socketFolder ?? 'localhost'));
   const mode = /^verify/.test(parameters.get('sslmode') ?? '') ? parameters.get('sslmode') : tlsModeOf(parameters) && 'require';
   const tls: [string, string][] = mode
     ? [['sslmode', mode], ...[...parameters].filter(([key]) => /^ssl(rootcert|cert|key)$/.test(key))]
@@ -111,7 +111,7 @@ export function sourceOfUrl(url: string): CopySource {
     throw invalid('leads to MongoDB over TLS, which Lightcone does not read: run `mongodump --archive=FILE`, and name that file');
   const parts: UrlParts = {
     host: percentDecode(host).replace(/^\[|\]$/g, ''),
-    port: Number(parameters.get('port') ?? port ?? usualPortOf(kind)),
+    port: Number(parameters.get('port')?.split(',')[0] ?? port ?? usualPortOf(kind)),
     user: parameters.get('user') ?? percentDecode(user),
     password: parameters.get('password') ?? percentDecode(password),
     name,
