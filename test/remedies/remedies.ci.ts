@@ -29,7 +29,7 @@ describe('in the simulator', { timeout: 600_000 }, () => {
       'race:subscribe+subscribe:subscriptions': ['partial-index works', 'advisory-lock works'],
       'race:buy+buy:products': ['check-constraint works', 'row-lock works'],
       'race:book+book:bookings': ['serializable works'],
-      'race:redeem+redeem:redemptions': ['parent-lock works', 'unique-index fails'],
+      'race:redeem+redeem:redemptions:rows:read-by-coupon_id-user_id': ['parent-lock works', 'unique-index fails'],
       'race:sign+sign:contracts': ['parent-lock works'],
       'race:openProject+openProject:projects': ['advisory-lock works', 'unique-index fails'],
       'race:order+order:order_items': ['advisory-lock works', 'transaction fails'],

@@ -258,8 +258,7 @@ export class Findings {
   /** Tells `onFinding` of each finding that is new or has changed. */
   #handOver(): void {
     const doubts = this.#options.strict === true ? this.#review.findings : [];
-    const stateOf = (finding?: ComparisonFinding): string =>
-      JSON.stringify([finding?.name, finding?.exactName, finding?.resemblesAsked, finding?.summary, finding?.aliases, finding?.remedies]);
+    const stateOf = (finding?: ComparisonFinding): string => JSON.stringify({ ...finding, evidence: undefined });
     for (const found of [...this.#breakdowns.values(), ...this.#causes.findings, ...doubts]) {
       const finding = this.#isOtherRace(found) ? { ...found, isOtherRace: true } : found;
       const key = finding.causeId ?? finding.name;
