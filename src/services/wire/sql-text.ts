@@ -114,5 +114,8 @@ export function statementInWords(all: readonly Token[], most: number): string {
   }
   const head = Math.max(Math.floor(most * 0.4), most - (text.length - whereAt));
   if (text.length <= most || whereAt <= head) return oneLine(text, most);
-  return oneLine(`${text.slice(0, head - 3)}...${text.slice(whereAt)}`, most);
+  const start = text.slice(0, head - 3);
+  // An open quote is closed, so that the strings of the WHERE clause can still be found and hidden.
+  const [lastMark = '.'] = /['"]/.exec(start.replace(/"[^"]*"|'[^']*'/g, '')) ?? [];
+  return oneLine(`${start}..${lastMark}${text.slice(whereAt)}`, most);
 }

@@ -48,6 +48,7 @@ describe('the command of a process', () => {
     'main:hunter',
     '4821',
     '-phunter',
+    '-pS3cret=x9',
     '-aHVudGVy=',
     'DB_PASSWORD=hunter2 serve',
     'shop-loc',

@@ -82,7 +82,7 @@ export function typedCommandOf(
   const variables = { ...variablesBeyond(service, own) };
   const context = { cwd, port, isProgram: (name: string): boolean => locate(name) !== undefined };
   const written = args.map((word, i) => {
-    const [, prefix = '', value = ''] = /^(-[\w.-]+=(?=[^=]))?(.*)$/s.exec(word) ?? [];
+    const [, prefix = '', value = ''] = /^(-(?:[-DX][\w.-]+|[a-z._-]+)=(?=[^=]))?(.*)$/s.exec(word) ?? [];
     const [option, variable] = [prefix || (/^-[\w.-]+$/.exec(args[i - 1] ?? '')?.[0] ?? ''), `SECRET_ARGUMENT_${i + 1}`];
     if (!new RegExp(`${variable}\\b`).test(definition) && isPublicArgument(value, option, context)) return portableWord(word, cwd);
     variables[variable] = value;
