@@ -80,6 +80,19 @@ it('a finding keeps the damaged values, its source lines and the commands of its
   expect(JSON.stringify(finding)).not.toMatch(/ann@|private|mk\d/);
 });
 
+it.each([
+  ['purses row (owner = "ann@example.com", n = 3)', 'purses row (owner = ?, n = 3)'],
+  ['purses document "ann@example.com"', 'purses document ?'],
+  ['purses row 4111111111111111', 'purses row ?'],
+  ['the key purse:ann@example.com', 'the key purse:?'],
+  ['the key purse:12', 'the key purse:12'],
+])('the key in %s is not damaged, and is shown as %s', (subject, shown) => {
+  const [harm, details] = [`${subject} loses an update`, [`  ${subject}: coins = 70 instead of 40`]];
+  const [finding] = hideIn({ findings: [{ ...RACE, harm, details, summary: 'purses has settings = private' }] }).findings;
+  expect(finding).toMatchObject({ harm: `${shown} loses an update`, details: [`  ${shown}: coins = 70 instead of 40`] });
+  expect(JSON.stringify(finding)).not.toMatch(/ann@|private|4111/);
+});
+
 it('the limits of a pass show no value of the statements that they quote', () => {
   const linesWith = (value: string): readonly string[] => [
     `a possible race of pay+pay after \`GET cart:${value}\`, because its step did not come`,

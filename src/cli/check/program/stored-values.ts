@@ -1,5 +1,5 @@
 /**
- * Hides a developer's own data in the result of a search on a copy. The lines about the damage keep their values, except for credentials.
+ * Hides a developer's own data in the result of a search on a copy. The lines about the damage keep their values, except for credentials and keys.
  * In a statement, a value becomes `?` unless those lines show it too.
  */
 import { redactValue } from '../../../services/definition/index.ts';
@@ -25,8 +25,15 @@ const QUOTED_STATEMENT =
   /(?<= after `).*?(?=`, (?:and of|because) )|(?<=`)(?:[A-Z]{3,} |select |[\w.-]+\.\w+\([{[])[^`]+(?=`)|(?<=at a limit on ).*(?=, )|(?<=^Repeated: |a deadlock ends ).*/g;
 const FIELD_WITH_VALUE = /([\w.]+) = ("(?:[^"\\]|\\.)*"|(?!\d+\b)[^\s,;]{8,})( instead of "(?:[^"\\]|\\.)*")?/g;
 
+/** The key of a row or a document, and all but the first word of a key of Redis. A token or an address may be a key. */
+const KEY = /(?<= (?:row|document) )(?:"(?:[^"\\]|\\.)*"|\d+|\((?:[^()"]|"(?:[^"\\]|\\.)*")*\))|(?<=\bthe key [\w-]*:)\S*[^\s:]/g;
+/** A small number is a harmless id. */
+const VALUE_IN_KEY = /"(?:[^"\\]|\\.)*"|\d{10,}|^(?!\d+$|[("]).+/g;
+
 const hideCredentials = (text: string): string =>
-  text.replace(FIELD_WITH_VALUE, (field, name: string) => (isSecretName(name) ? `${name} = [redacted]` : field));
+  text
+    .replace(KEY, (key) => key.replace(VALUE_IN_KEY, '?'))
+    .replace(FIELD_WITH_VALUE, (field, name: string) => (isSecretName(name) ? `${name} = [redacted]` : field));
 
 /** `shown` has the values that may stay. */
 export function hideValuesOfStatement(statement: string, shown: ReadonlySet<string>): string {
@@ -56,7 +63,9 @@ function hideInFinding(finding: RealFinding): RealFinding {
   const hide = (text: string): string =>
     replacements.reduce((result, [statement, hidden]) => result.replaceAll(statement, () => hidden), text);
   const hidden = redactValue(finding, (text) => (kept.has(text) ? text : hide(text)));
-  const { summary, details, harm } = hidden;
+  // The summary shows the start of a long value, and the headline only the part that differs.
+  const { details, harm } = hidden;
+  const summary = harm ?? hidden.summary;
   return { ...hidden, ...redactValue({ summary, details, ...(harm && { harm }) }, (text) => hideCredentials(hideQuoted(text, shown))) };
 }
 
