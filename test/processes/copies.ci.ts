@@ -23,16 +23,18 @@ describe.skipIf(whyNoFence() !== null)('a copy of a running service', { timeout:
     // No reader of settings can find this address.
     const login = `{ connectionString: atob('${btoa(postgres.urlOf('plain'))}') }`;
     const folder = writeProject({ 'app.cjs': service(HANDLER).replace('.Pool)()', `.Pool)(${login})`) });
-    const own = await startDevelopmentServer(folder, 'node --watch app.cjs --token typed-token', { SHOP_KEY: "it's-$private" });
+    const own = await startDevelopmentServer(folder, 'node --watch app.cjs --token typed-token --profile quick', {
+      SHOP_KEY: "it's-$private",
+    });
     const before = await postgres.describe();
 
     const copy = await openCopy(folder, `--from ${own.port}`);
     const answer = await textAt(`${copy.url}/orders`, { method: 'POST', body: 'like=precious' });
     expect(answer).toBe(`precious ${new URL(copy.url).host},serializable,it's-$private,typed-token,true`);
     const { code, out, err } = await copy.save();
-    expect(out).toMatch(/command +node app.cjs --token "\$SECRET_ARGUMENT_3"\n.*\n +variables .*SHOP_KEY/);
+    expect(out).toMatch(/command +node app.cjs --token "\$SECRET_ARGUMENT_3" --profile "\$SECRET_ARGUMENT_5"\n.*\n +variables .*SHOP_KEY/);
     expect(out).toContain('Saved 1 operation in .lightcone/private/program.recording.har');
-    expect(code).toBe(0);
+    expect([code, out]).toEqual([0, expect.stringMatching(/Next: .* --quick/)]);
     expect(await postgres.describe()).toEqual(before);
 
     const workflow = await commandIn(folder).lightcone('init program --workflow');
@@ -40,6 +42,12 @@ describe.skipIf(whyNoFence() !== null)('a copy of a running service', { timeout:
     const committed = String(execSync('git init -q && git add -A && git diff --cached', { cwd: folder }));
     expect(committed).toContain('lightcone/program.mjs');
     expect(committed + out + err + workflow.out).not.toMatch(/precious|\$private|typed-token|se(\/|%2F)cret/);
+
+    const changed = await startDevelopmentServer(folder, 'node app.cjs --verbose --token typed-token');
+    expect(await lightcone(folder, ['record', '--from', String(changed.port)])).toMatchObject({
+      code: 2,
+      err: expect.stringMatching(/has other arguments.*--verbose\s+--token\s+"\$SECRET_ARGUMENT_4"/s),
+    });
   });
 });
 

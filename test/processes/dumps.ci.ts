@@ -63,7 +63,7 @@ const POSTGRES_DATA = `CREATE ROLE staff; CREATE ROLE "night staff" ROLE plain; 
   COMMENT ON DATABASE "my-shop" IS 'two;\nlines'; SET ROLE plain;
   CREATE TABLE notes (title text PRIMARY KEY, size int) TABLESPACE fast; GRANT SELECT ON notes TO staff;
   INSERT INTO notes VALUES ('${NOTES.map((note) => note.replaceAll("'", "''")).join("'), ('")}'); CREATE VIEW sizes AS SELECT title, size FROM notes GROUP BY title;
-  SELECT lo_from_bytea(4711, 'large'); RESET ROLE; ALTER DATABASE "my-shop" SET default_tablespace = fast`;
+  CREATE TABLE "a;b" AS SELECT '\\connect blog' AS line; SELECT lo_from_bytea(4711, 'large'); RESET ROLE; ALTER DATABASE "my-shop" SET default_tablespace = fast`;
 
 describe.skipIf(whyNoFence() !== null)('a dump of PostgreSQL (needs the fence)', { timeout: 120_000 }, () => {
   let postgres: UsersPostgres;
@@ -145,6 +145,7 @@ const MYSQL_DATA = `CREATE DATABASE blog; CREATE TABLE blog.posts (n int); CREAT
   CREATE DEFINER = clerk TRIGGER keep AFTER INSERT ON notes FOR EACH ROW INSERT INTO shop.audit VALUES (shop.shout(NEW.title));
   CREATE DEFINER = clerk FUNCTION shout(words text) RETURNS text DETERMINISTIC RETURN UPPER(words);
   CREATE VIEW blog.titles AS SELECT title FROM shop.notes; CREATE EVENT nightly ON SCHEDULE EVERY 1 DAY DO DELETE FROM shop.audit;
+  CREATE TABLE tags (id int PRIMARY KEY); CREATE TABLE labels (tag int REFERENCES tags (id));
   ALTER DATABASE shop COLLATE utf8mb4_bin`;
 
 const [mariadbd, mariadbDump] = [servers.mariadbd, servers.mariadbDump].map((requirement) => findBinary(requirement));
@@ -172,6 +173,7 @@ describe.skipIf(whyNoFence() !== null || !mariadbd || !mariadbDump)('a dump of M
 
   it.each<[string, string[], string[] | undefined]>([
     ['shop', ['shop'], ['app']],
+    ['--compact --databases shop', ['shop'], ['app']],
     ['--databases shop --add-drop-database --master-data --gtid --events', ['shop'], ['app']],
     ['--all-databases --flush-privileges', ['shop', 'blog'], undefined],
   ])('%s loads, with a trigger that names its database', async (options, names, databases) => {

@@ -13,7 +13,7 @@ const DISK_MB = 30;
 const COUNTER = '/sys/fs/cgroup/memory/memory.oom_control';
 
 /** The service has a lost update, and runs `action` before it. */
-function startCheck(action: string, flags: readonly string[]) {
+function startCheck(action: string, flags: readonly string[], verb = ['check', '--parallel', '1']) {
   const folder = writeProject({
     'server.cjs': `const fs = require('node:fs');
       const redis = new (${requireOf('ioredis')})(process.env.REDIS_URL).on('error', () => {});
@@ -28,7 +28,7 @@ function startCheck(action: string, flags: readonly string[]) {
   mkdirSync(disk);
   const script = `mount -t tmpfs -o size=${DISK_MB}m tmpfs t; mount -t tmpfs tmpfs /sys/fs/cgroup; mkdir /sys/fs/cgroup/memory
     echo oom_kill 3 > ${COUNTER}; exec "$@"`;
-  const command = [process.execPath, join(root, 'bin/lightcone.js'), 'check', 'program.mjs', '--parallel', '1', ...flags];
+  const command = [process.execPath, join(root, 'bin/lightcone.js'), ...verb, 'program.mjs', ...flags];
   const env = { ...process.env, TMPDIR: disk, NODE_DISABLE_COMPILE_CACHE: '1' };
   const child = spawn('unshare', ['--mount', 'sh', '-ec', script, 'sh', ...command], { cwd: folder, env });
   onTestFinished(() => void child.kill('SIGKILL'));
@@ -51,6 +51,11 @@ describe.skipIf(process.getuid?.() !== 0 || whyNoFence() !== null)('a search (ne
     const { code, text } = await check(action);
     expect({ code, text }).toEqual({ code: 5, text: expect.stringMatching(cause) });
     expect(text).not.toContain('FINDING');
+  });
+
+  it('names a full disk in `record` too', async () => {
+    const { code, err } = await ended(startCheck(fill, ['--run', 'curl -sd n=1 $BASE_URL'], ['record']).child);
+    expect({ code, err }).toEqual({ code: 5, err: expect.stringMatching(/is\s+full/) });
   });
 
   it('reports a crash that has no such cause', async () => {

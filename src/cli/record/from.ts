@@ -38,6 +38,8 @@ export interface MadeCopy {
 }
 
 const PORT = /^(?:(?:https?:\/\/)?(?:localhost|127\.0\.0\.1)?:)?(\d{1,5})\/?$/;
+/** With the option or the word before it. */
+const PRIVATE_ARGUMENT = /[\w.-]*[ =]"\$SECRET_ARGUMENT_\d+"/g;
 
 const invalid = (what: string): Error => usageError(`--from ${what}`, { option: 'from' });
 
@@ -58,13 +60,17 @@ function sourcesOf(value: string): readonly CopySource[] {
 }
 
 /** A server may have replaced its command with a title, so the commands of the project's files follow. */
-function commandsOf(service: RunningService, given: string | undefined): readonly TypedCommand[] {
+function commandsOf(service: RunningService, given: string | undefined, privateArguments: readonly string[]): readonly TypedCommand[] {
   const { variables } = service;
   if (given !== undefined) return [{ command: given, cwd: process.cwd(), variables }];
+  // A private argument is numbered by its position, so the definition's command would get another argument's value.
+  const matching = service.commands.filter(({ command }) => privateArguments.every((argument) => command.includes(argument)));
+  if (matching.length === 0 && service.commands[0] !== undefined)
+    throw invalid(`${service.port} has other arguments than the definition: change its \`command\` to ${service.commands[0].command}`);
   const backends = [attempt(() => readBackend()), attempt(() => readNodeBackend(readProject(undefined)))];
   const declared = backends.flatMap((each) => each?.starts.map(({ command }) => ({ command, cwd: resolve(each.folder), variables })) ?? []);
   if (service.commands.length + declared.length === 0) throw invalid(`${service.port}: that server hides its command, so add --command`);
-  return [...service.commands, ...declared];
+  return [...matching, ...declared];
 }
 
 function describeCommand({ command, cwd, variables }: TypedCommand): string {
@@ -103,8 +109,12 @@ export async function makeCopy(file: string | null, args: Arguments, io: Io): Pr
   if (port !== undefined && args.has('no-fence'))
     throw invalid(`${port} needs the fence, because that service's settings lead to your real databases: give the database's URL instead`);
   const sources = values.filter((value) => !PORT.test(value)).flatMap(sourcesOf);
-  const running = port === undefined ? null : readRunningService(Number(port), readText(file ?? '') ?? '');
-  const [folder, commands] = [await destinationOf(file), running === null ? [] : commandsOf(running, args.text('command'))];
+  const privateArguments = (readText(file ?? '') ?? '').replaceAll('\\', '').match(PRIVATE_ARGUMENT) ?? [];
+  const running = port === undefined ? null : readRunningService(Number(port), privateArguments);
+  const [folder, commands] = [
+    await destinationOf(file),
+    running === null ? [] : commandsOf(running, args.text('command'), privateArguments),
+  ];
   if (running?.hidesVariables)
     io.out(
       'That server hides its variables, so the copy gets those of this terminal. If you gave it others, give them to this command too.',

@@ -11,6 +11,7 @@ import {
   isInPrivateFolder,
   PlaceholderValues,
   PRIVATE_FOLDER,
+  publicNamesOf,
   recordingFileOf,
   redactError,
   redactorOfSecrets,
@@ -96,7 +97,7 @@ async function createJob(file: string, args: Arguments, io: Io): Promise<RecordJ
   const values = new PlaceholderValues(envFiles, given);
   const privateValues = values.privateValues(used, mayBeSecretVariable);
   const fill = (stored: Recording): Recording => fillEnvValues(stored, new PlaceholderValues(envFiles, given).lookUp);
-  const redactKnown = redactorFor(envFiles, args, io);
+  const redactKnown = redactorFor(envFiles, args, io, publicNamesOf(program));
   const redactPlaceholders = redactorOfSecrets(used.flatMap((name) => secretsOfVariable(name, privateValues.get(name) ?? '')));
   const redact = (text: string): string => redactPlaceholders(redactKnown(text));
   return {

@@ -14,8 +14,9 @@ export interface ProcessContext {
 
 /** A longer word after a single dash may have a value attached, as in `-pPASSWORD`. */
 const OPTION_NAME = /^(--([a-z][a-zA-Z.-]*\d?)?|-[A-Z]|-[a-z]{1,3})$/;
-/** A small count, the subcommand of a server, or a local address. */
-const USUAL_WORD = /^(\d{0,2}|run|runserver|serve|server|start|dev|exec|localhost|127\.0\.0\.1|0\.0\.0\.0|\[?::1?\]?)$/;
+/** A small count, the subcommand of a server, a local address, standard output, or a size of Java's memory. */
+const USUAL_WORD =
+  /^(\d{0,2}|run|runserver|serve|server|start|dev|exec|localhost|127\.0\.0\.1|0\.0\.0\.0|\[?::1?\]?|-|-X[ms][xsn]\d+[kmg])$/;
 
 /** Searches the index, and so no edit that has not been staged. Other users can see command lines, so git reads the text from a pipe. */
 const isInTrackedFiles = (text: string, cwd: string): boolean =>

@@ -57,8 +57,8 @@ function findListener({ processes, listeningPorts }: ProcessTable, port: number)
   return listener;
 }
 
-/** `definition` is the text of the definition whose copy is renewed, or empty. Throws LC_USAGE. */
-export function readRunningService(port: number, definition: string): RunningService {
+/** `privateArguments` are those of the definition whose copy is renewed. Throws LC_USAGE. */
+export function readRunningService(port: number, privateArguments: readonly string[]): RunningService {
   const table = readProcessTable();
   const listener = findListener(table, port);
   // A shell gives each typed command a process group. A script gives none, and may have started Lightcone too.
@@ -76,7 +76,9 @@ export function readRunningService(port: number, definition: string): RunningSer
     const folders = PASSING_PROGRAM.test(readLink(pid, 'exe'))
       ? []
       : new Set([cwd, attempt(() => realpathSync(variables?.PWD ?? cwd)) ?? cwd]);
-    return [...folders].flatMap((folder) => typedCommandOf(words, folder, variablesFrom(i), { own: process.env, port, definition }) ?? []);
+    return [...folders].flatMap(
+      (folder) => typedCommandOf(words, folder, variablesFrom(i), { own: process.env, port, privateArguments }) ?? [],
+    );
   });
   const family = table.processes.filter(({ pid }) => ancestryOf(table, pid).includes(listener));
   const ownPorts = family.flatMap(({ ports }) => ports);

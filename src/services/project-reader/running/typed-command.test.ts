@@ -24,8 +24,8 @@ describe('the command of a process', () => {
     writeFileSync(join(folder, 'README.md'), 'not-staged');
     writeFileSync(join(folder, 'notes.txt'), 'not-tracked');
   });
-  const typed = (words: readonly string[], definition = '') =>
-    typedCommandOf(words, folder, { PATH: `${PATH}:${folder}/bin` }, { own: {}, port: 8000, definition });
+  const typed = (words: readonly string[], privateArguments: readonly string[] = []) =>
+    typedCommandOf(words, folder, { PATH: `${PATH}:${folder}/bin` }, { own: {}, port: 8000, privateArguments });
 
   it.each([
     [['/bin/sh', 'manage.py', 'runserver', '0.0.0.0:8000'], 'sh manage.py runserver 0.0.0.0:8000 --noreload'],
@@ -35,6 +35,7 @@ describe('the command of a process', () => {
     [['sh', '--watch', 'bin', '--watch', 'bin', 'php artisan serve'], `sh bin --watch bin 'php artisan serve'`],
     [['sh', '--db=mysql://app:root@localhost/shop', '--api-key', 'abc'], 'sh --db="$SECRET_ARGUMENT_1" --api-key "$SECRET_ARGUMENT_3"'],
     [['sh', '--profile', 'shop-local', '--db-pwd=shop-local'], 'sh --profile shop-local --db-pwd="$SECRET_ARGUMENT_3"'],
+    [['sh', '-Xmx128m', '--log', '-'], 'sh -Xmx128m --log -'],
     [['sh run dev'], 'sh run dev'],
     [['sh 6.0 (tcp://localhost:3000) [shop]'], undefined],
     [['no-such-program'], undefined],
@@ -70,7 +71,7 @@ describe('the command of a process', () => {
   });
 
   it('keeps the variables that an existing definition uses', () => {
-    const { variables } = typed(['sh', '--plugin', 'python3'], `command: 'sh --plugin "$SECRET_ARGUMENT_2"'`) ?? {};
+    const { variables } = typed(['sh', '--plugin', 'python3'], ['--plugin "$SECRET_ARGUMENT_2"']) ?? {};
     expect(variables).toMatchObject({ SECRET_ARGUMENT_2: 'python3' });
   });
 });

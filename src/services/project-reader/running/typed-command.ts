@@ -19,8 +19,8 @@ export interface CommandOptions {
   /** The variables of Lightcone's own process. */
   readonly own: Partial<Variables>;
   readonly port: number;
-  /** The text of an existing definition. An argument that is a variable there stays one. */
-  readonly definition: string;
+  /** Those of an existing definition. They stay private even if a tracked file now has their values. */
+  readonly privateArguments: readonly string[];
 }
 
 /** They belong to a terminal, a desktop, a proxy or the channel to a parent process, and not to the service. */
@@ -72,7 +72,7 @@ export function typedCommandOf(
   given: readonly string[],
   cwd: string,
   service: Variables,
-  { own, port, definition }: CommandOptions,
+  { own, port, privateArguments }: CommandOptions,
 ): TypedCommand | null {
   const locate = (program: string): string | undefined =>
     (program.includes('/') ? [''] : (service.PATH ?? '').split(delimiter)).map((folder) => resolve(cwd, folder, program)).find(isFile);
@@ -84,7 +84,8 @@ export function typedCommandOf(
   const written = args.map((word, i) => {
     const [, prefix = '', value = ''] = /^(-(?:[-DX][\w.-]+|[a-z._-]+)=(?=[^=]))?(.*)$/s.exec(word) ?? [];
     const [option, variable] = [prefix || (/^-[\w.-]+$/.exec(args[i - 1] ?? '')?.[0] ?? ''), `SECRET_ARGUMENT_${i + 1}`];
-    if (!new RegExp(`${variable}\\b`).test(definition) && isPublicArgument(value, option, context)) return portableWord(word, cwd);
+    const wasPrivate = !value.startsWith('--') && privateArguments.some((each) => each.endsWith(`"$${variable}"`));
+    if (!wasPrivate && isPublicArgument(value, option, context)) return portableWord(word, cwd);
     variables[variable] = value;
     return `${prefix}"$${variable}"`;
   });

@@ -23,6 +23,8 @@ const CONNECTION = /^\\connect (?:-\S+ "dbname=)?["']?(.+?)["']*$/m;
 const ROLE_STATEMENT = /^(CREATE ROLE|ALTER ROLE (?!"?postgres"? )(".*?"|\S+) WITH|GRANT (".*?"|\S+) TO) .*;$/gm;
 const OF_MYSQL_SERVER =
   /^(SET (@@GLOBAL\.|GLOBAL )GTID_\w+ ?=[^;]*|(CHANGE (MASTER|REPLICATION SOURCE) TO|(\/\*!40000 )?DROP DATABASE) .*|(STOP|START) (SLAVE|REPLICA));$/gim;
+/** The original has these tables and rows, whatever a check says now. `--compact` leaves the first setting out. */
+const WITHOUT_CHECKS = 'SET foreign_key_checks = 0 /*M! , innodb_strict_mode = 0, check_constraint_checks = 0 */;';
 const MYSQL_SYSTEM_DATABASE = /^(mysql|sys|(information|performance)_schema)$/;
 
 /** Puts each string, body of a function and COPY on one line, so that no pattern finds a statement in it. PostgreSQL's texts have no NUL. */
@@ -71,10 +73,10 @@ export function splitMysqlDump(dump: string): readonly DatabaseSql[] {
   const nameOf = (section: string): string => /`(.+?)`/.exec(section)?.[1] ?? '';
   const sections = all.filter((section) => !MYSQL_SYSTEM_DATABASE.test(nameOf(section)));
   const names = [...new Set(sections.toSorted((a, b) => b.length - a.length).map(nameOf))];
-  if (names.length > 1) return names.map((name, i) => ({ name, sql: i === 0 ? head + sections.join('') : '' }));
+  if (names.length > 1) return names.map((name, i) => ({ name, sql: i === 0 ? WITHOUT_CHECKS + head + sections.join('') : '' }));
   const sql = [head, ...sections]
     .join('')
     .replace(/^(?:CREATE|ALTER) DATABASE .*`(?= (\/\*!40100|CHARACTER SET) )/gm, 'ALTER DATABASE')
     .replace(/^(CREATE DATABASE|USE) .*`.*;$/gm, '');
-  return [{ name: names[0] ?? /^-- Host: .*Database: (.+)/m.exec(head)?.[1], sql }];
+  return [{ name: names[0] ?? /^-- Host: .*Database: (.+)/m.exec(head)?.[1], sql: WITHOUT_CHECKS + sql }];
 }

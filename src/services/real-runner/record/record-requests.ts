@@ -126,9 +126,10 @@ export async function recordRequests(program: RealProgram, options: RecordOption
     await session.watchContents();
     options.signal.removeEventListener('abort', abortStart);
     await record(session, options, describeReplayFailures(new Map(Object.entries(failures ?? {})), options.earlier?.program));
+    session.deployment.checkResources();
     // The Ctrl-C that has ended the recording does not end the replays. A second Ctrl-C ends the process.
     options.signal.addEventListener('abort', abortStart);
-    await options.conclude(replaysIn(session, repeatsSetup));
+    await options.conclude(replaysIn(session, repeatsSetup)).finally(session.deployment.checkResources);
   } finally {
     life.abort();
     await session.close();
