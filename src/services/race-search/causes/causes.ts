@@ -113,7 +113,10 @@ export class Causes {
     const isHiddenByAccept = isCauseAccepted && !isConflictAccepted && !hasSameRead;
     const isAskedFor = namesOf(conflict).some((name) => matchesPattern(this.#only, name));
     if (isAskedFor && (nameOf(objection) !== nameOf(first.objection) || isHiddenByAccept)) return false;
+    // Without its source line, the conflict has another hash than the name that is asked for. Its own confirmation traces it.
+    if (!hasSameRead && !names.has(this.#only) && `${this.#only}:`.startsWith(`${namesOf(conflict)[2]}:`)) return false;
     if (isCauseAccepted === isConflictAccepted) return true;
+    if (isConflictAccepted && !hasSameRead && nameOf(objection) === nameOf(first.objection)) return false;
     if (isOfAnswers(first.objection) !== isOfAnswers(objection)) return isCauseAccepted && hasSameRead && isOfAnswers(objection);
     return isOfAnswers(objection)
       ? damage.every((each) => first.damage.includes(each))

@@ -149,6 +149,29 @@ describe('the same statements on two lines', () => {
   });
 });
 
+describe('an orphan that both a check and a deletion can cause', () => {
+  const handler = `if (request.url === '/add') {
+      if ((await db.query('SELECT id FROM bins WHERE id = 1')).rowCount > 0)
+        await db.query('INSERT INTO votes VALUES (1)');
+    } else {
+      await db.query('DELETE FROM votes WHERE site = 1');
+      await db.query('DELETE FROM bins WHERE id = 1');
+    }`;
+  const operations = { add: post('add'), remove: post('remove') };
+
+  const [ofCheck, ofDeletion] = ['race:add+remove:votes:rows:read-bins-by-id', 'race:add+remove:votes:rows:write-by-site'];
+
+  it('remains a finding of the check if only the deletion is accepted', async () => {
+    const { list } = await compare(handler, { operations, accept: { [ofDeletion]: 'known' } });
+    expect(list.sorted).toMatchObject([{ aliases: expect.arrayContaining([ofCheck]) }]);
+  });
+
+  it('is not gone under another hash of the deletion if only the check is accepted', async () => {
+    const { gone, gaps } = await compare(handler, { operations, accept: { [ofCheck]: 'known' } }, { only: `${ofDeletion}:0000` });
+    expect([gone, gaps]).toEqual([undefined, [expect.stringContaining('same harm with a similar read')]]);
+  });
+});
+
 it('the quick rounds find a race in the children of a row that the request gets or creates', async () => {
   const handler = `let [site] = (await db.query("SELECT id FROM sites WHERE name = 'a'")).rows;
     site ??= (await db.query("INSERT INTO sites (name) VALUES ('a') RETURNING id")).rows[0];
