@@ -114,19 +114,17 @@ export function ownNamesOf(survey: Survey, conflict: Conflict): readonly string[
   return namesOf(conflict).slice([withSamePlace, withSameHarm, withSameFilter].filter(({ length }) => length > 0).length);
 }
 
-/** Whether the conflict may be the finding of that name after a change of its code: it does the same harm, and its read is not clearly another. */
+/** Whether the conflict may be the finding of that name after a change of its code: it does the same harm, and begins in the same table. */
 export function resembles(conflict: Conflict, name: string): boolean {
-  const [table, filter] = describeCause(conflict).split('-by-');
+  // A fix may change the filter, turn the read into a write, or hide it in a routine.
+  const tableIn = (cause: string): string => cause.replace(/-by-.*/, '').replace(/^\w+/, '');
+  const own = describeCause(conflict);
   return harmsOf(conflict).some((harm) => {
     const prefix = `${nameOf(conflict.objection)}:${harm}`;
     if (!name.startsWith(prefix)) return false;
     // Release b0ce01f2 numbered the causes that had the same harm.
     if (/^(-\d+)?$/.test(name.slice(prefix.length))) return true;
     const [extra, read = ''] = name.slice(prefix.length).split(':');
-    const [namedTable, namedFilter] = read.split('-by-');
-    const sharesColumn = !filter || !namedFilter || filter.split('-').some((column) => namedFilter.split('-').includes(column));
-    // A fix may also turn the read into a write, or hide it in a routine.
-    const isSameTable = table?.replace(/^\w+/, '') === namedTable?.replace(/^\w+/, '') || table === 'other';
-    return extra === '' && isSameTable && sharesColumn;
+    return extra === '' && (tableIn(own) === tableIn(read) || own === 'other');
   });
 }

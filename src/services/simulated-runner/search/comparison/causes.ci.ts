@@ -149,6 +149,13 @@ describe('the same statements on two lines', () => {
   });
 });
 
+it('a check that only changes its filter is not gone', async () => {
+  const handler = `if ((await db.query("SELECT 1 FROM sites WHERE name = 'a'")).rowCount === 0)
+    await db.query("INSERT INTO sites (name) VALUES ('a')");`;
+  const { gone, gaps } = await compare(handler, {}, { only: 'race:pay+pay:sites:rows:read-by-slug' });
+  expect([gone, gaps]).toEqual([undefined, [expect.stringContaining('same harm with a similar read')]]);
+});
+
 describe('an orphan that both a check and a deletion can cause', () => {
   const handler = `if (request.url === '/add') {
       if ((await db.query('SELECT id FROM bins WHERE id = 1')).rowCount > 0)
