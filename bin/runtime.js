@@ -53,7 +53,7 @@ function endWithNpm() {
   return () => clearInterval(timer);
 }
 
-/** Says in one sentence why nothing can run, with `--json` also as a document, and sets exit code 5. */
+/** Prints why Lightcone cannot run (with `--json`, also as JSON on stdout), and sets exit code 5. */
 export function refuseRuntime(message, args) {
   process.stderr.write(`LC_RUNTIME: ${message}\n`);
   if (args.includes('--json')) process.stdout.write(`${JSON.stringify({ error: { code: 'LC_RUNTIME', message } }, null, 2)}\n`);

@@ -71,7 +71,7 @@ function expectReleasedFingerprints(folder: string): void {
   expect(readFingerprints(join(folder, 'today.sarif'))).toMatchObject(readFingerprints(join(folder, 'findings.sarif')));
 }
 
-/** Returns the findings by name, after it has checked their fingerprints. */
+/** Checks the SARIF fingerprints, and returns the findings by name. */
 async function searchSample(name: string): Promise<Record<string, Finding>> {
   const folder = installSample(name);
   const { findings } = await check(folder, 1, '--sarif', 'today.sarif');

@@ -60,7 +60,7 @@ describe('the entry', () => {
     expect(await new Promise((resolve) => child.once('exit', resolve))).toBe(40);
   });
 
-  it('without one prints its error as the document of --json', () => {
+  it('on an old Node.js without a bundled Node.js prints its error as JSON with --json', () => {
     const { stdout, status } = spawnSync(process.execPath, [entry('missing-json', false), 'check', '--json'], { encoding: 'utf8' });
     expect([JSON.parse(stdout), status]).toEqual([{ error: { code: 'LC_RUNTIME', message: expect.stringContaining('too old') } }, 5]);
   });

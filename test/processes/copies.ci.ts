@@ -46,7 +46,7 @@ describe.skipIf(whyNoFence() !== null)('a copy of a running service', { timeout:
     const changed = await startDevelopmentServer(folder, 'node app.cjs --verbose --token typed-token');
     expect(await lightcone(folder, ['record', '--from', String(changed.port)])).toMatchObject({
       code: 2,
-      err: expect.stringMatching(/has other arguments.*--verbose\s+--token\s+"\$SECRET_ARGUMENT_4"/s),
+      err: expect.stringMatching(/arguments\s+differ.*--verbose\s+--token\s+"\$SECRET_ARGUMENT_4"/s),
     });
   });
 });

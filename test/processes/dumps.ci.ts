@@ -1,4 +1,4 @@
-/** Dumps of the usual tools, made from servers of the test itself, load into the temporary servers. */
+/** Dumps from the usual tools load into the temporary servers. The test starts the servers that it dumps. */
 import { execFileSync } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
@@ -55,7 +55,7 @@ ALTER DATABASE blog SET work_mem = 1;
 COPY posts FROM stdin;
 \\.
 `;
-/** The rows look like statements that a dump loses. */
+/** These rows look like statements that Lightcone removes from a dump, and must be kept. */
 const NOTES = ['DROP DATABASE shop;', 'CREATE SCHEMA public;', 'é\r\n', SCRIPT];
 const POSTGRES_DATA = `CREATE ROLE staff; CREATE ROLE "night staff" ROLE plain; ALTER ROLE plain IN DATABASE "my-shop" SET work_mem = '9MB';
   ALTER ROLE plain SET session_preload_libraries = missing; ALTER ROLE postgres SET work_mem = '7MB';
@@ -87,7 +87,7 @@ describe.skipIf(whyNoFence() !== null)('a dump of PostgreSQL (needs the fence)',
   const dump = (...args: string[]): Buffer => run('pg_dump', ...args);
   const withCrlf = (bytes: Buffer): string => String(bytes).replaceAll('\n', '\r\n');
 
-  /** As the original owner, who may also migrate. */
+  /** Connects as the original owner, who must also be able to create tables. */
   async function readNotes(url: string): Promise<unknown> {
     const client = new Client({ connectionString: url.replace(/\/\/[^@]*@/, '//plain:any@'), ssl: false });
     await client.connect();
@@ -133,7 +133,7 @@ describe.skipIf(whyNoFence() !== null)('a dump of PostgreSQL (needs the fence)',
   it.each<[string, () => Buffer, RegExp]>([
     ['an archive', () => dump('-Fc').subarray(0, -20), /pg_restore: error: could not read/],
     ['pg_dumpall', () => run('pg_dumpall').subarray(0, -50), /its end is missing/],
-  ])('%s without its end is refused', (_, make, message) => {
+  ])('%s is refused if it is truncated', (_, make, message) => {
     const path = join(writeProject({}), 'backup');
     writeFileSync(path, make());
     expect(() => sourcesOfDump(path)).toThrow(message);

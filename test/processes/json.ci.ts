@@ -34,7 +34,7 @@ describe.skipIf(whyNoFence() !== null)('on real processes (needs the fence)', ()
     expect(JSON.stringify(document)).not.toContain(SECRET);
   });
 
-  it('`record` fails with its script, names the file and its operations, and keeps the printed lines', async () => {
+  it('`record` fails if its script fails, names the file and its operations, and keeps the printed lines', async () => {
     const folder = writeProject({
       'server.cjs': "require('node:http').createServer((request, response) => response.end()).listen(process.env.PORT);",
       'program.mjs': "export default { entry: './server.cjs' };",

@@ -133,7 +133,7 @@ describe.skipIf(whyNoFence() !== null)('for a user without root (needs the fence
   });
 });
 
-/** It fails unless each write to a file or pipe works, which it then does within a layer. */
+/** A setup script that writes to files and pipes outside the project. Each write must succeed, but only inside a copy-on-write layer. */
 const ESCAPES = `const outside = require('node:path').resolve('../outside');
 const fs = require('node:fs');
 const ignore = () => undefined;
@@ -160,7 +160,7 @@ describe.skipIf(!isRoot || whyNoFence() !== null)('temporary servers (need root 
   it.each([
     ['as root', '--reuid=0'],
     ['without root', AS_USER],
-  ])('%s, neither they nor a setup write to a real file, pipe or socket, even beside a mount', async (_, rights) => {
+  ])('%s, neither a server nor `setup` writes to a real file, pipe or socket, even next to a mount point', async (_, rights) => {
     const { top, project, start } = createMachine();
     const outside = join(top, 'outside');
     mkdirSync(join(outside, 'volume'), { recursive: true });

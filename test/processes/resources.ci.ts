@@ -1,4 +1,4 @@
-/** A full disk and exhausted memory end a search with exit code 5. The disk and the kernel's counter are mounts of the test itself. */
+/** A full disk and exhausted memory end a search with exit code 5. The test mounts a small disk and a fake OOM kill counter. */
 import { spawn } from 'node:child_process';
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';

@@ -33,7 +33,7 @@ export class PrintedFindings {
     if (printed === undefined) return [];
     const added = finding.details.filter((line) => !printed.details.includes(line));
     if (exactNameOf(finding) === exactNameOf(printed)) return added;
-    return [...added, 'A later finding shares its name.', `If this is intended: ${acceptLine(exactNameOf(finding))}`, `Again: ${rerun}`];
+    return [...added, 'A later finding shares this name.', `If this is intended: ${acceptLine(exactNameOf(finding))}`, `Again: ${rerun}`];
   }
 
   /** One line for each printed finding that the outcome no longer has. */

@@ -28,16 +28,16 @@ export const acceptOption: Option = {
   summary: 'with --only: accept another known finding of the same operations, for this run only',
 };
 
-/** The definition, with the names of `--accept` in its `accept`. Throws LC_USAGE. */
+/** Returns the definition with the `--accept` names added to its `accept` field. Throws LC_USAGE. */
 export function withAccepted(exported: unknown, args: Arguments): unknown {
   const [names, only] = [args.texts('accept'), args.text('only')];
   if (names.length === 0) return exported;
   if (only === undefined) throw usageError('--accept needs --only: add --only NAME, or put the name into `accept` of the definition');
   const covering = names.find((name) => matchesPattern(`${name}:*`, `${only}:`));
   if (covering !== undefined)
-    throw usageError(`--accept ${covering} would also accept ${only}, which --only is to check: give the other finding's narrower name`);
+    throw usageError(`--accept ${covering} would also accept ${only}, the target of --only: use the other finding's narrower name`);
   const { accept = {} } = exported as { readonly accept?: unknown };
-  // The check of the definition refuses an `accept` of another type.
+  // An `accept` that is not an object is rejected later, when the definition is validated.
   if (typeof accept !== 'object' || accept === null || Array.isArray(accept)) return exported;
   return { ...(exported as object), accept: { ...Object.fromEntries(names.map((name) => [name, 'given with --accept'])), ...accept } };
 }

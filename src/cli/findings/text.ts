@@ -80,7 +80,7 @@ function showFindingList(io: Io, { judged, findings, printed, scope, result, eng
   for (const { finding, rerun } of findings.toSorted((a, b) => numberOf(a.finding) - numberOf(b.finding))) {
     const number = `${INDENT}${numberOf(finding)}. `;
     const indent = ' '.repeat(number.length);
-    io.out(number + finding.name + (finding.isOtherRace ? ' (not the finding of --only)' : ''));
+    io.out(number + finding.name + (finding.isOtherRace ? ' (not the target of --only)' : ''));
     io.out(wrapped(headlineOf(finding), indent, io.width));
     const places = placesOfCause(finding);
     if (places.length > 0) io.out(wrapped(`at ${places.join(' and ')}`, indent, io.width));

@@ -38,7 +38,7 @@ export interface MadeCopy {
 }
 
 const PORT = /^(?:(?:https?:\/\/)?(?:localhost|127\.0\.0\.1)?:)?(\d{1,5})\/?$/;
-/** With the option or the word before it. */
+/** Matches a `"$SECRET_ARGUMENT_n"` placeholder, together with the option or word before it. */
 const PRIVATE_ARGUMENT = /[\w.-]*[ =]"\$SECRET_ARGUMENT_\d+"/g;
 
 const invalid = (what: string): Error => usageError(`--from ${what}`, { option: 'from' });
@@ -63,10 +63,10 @@ function sourcesOf(value: string): readonly CopySource[] {
 function commandsOf(service: RunningService, given: string | undefined, privateArguments: readonly string[]): readonly TypedCommand[] {
   const { variables } = service;
   if (given !== undefined) return [{ command: given, cwd: process.cwd(), variables }];
-  // A private argument is numbered by its position, so the definition's command would get another argument's value.
+  // Private arguments are numbered by position. If they have moved, the definition's command would get the wrong values.
   const matching = service.commands.filter(({ command }) => privateArguments.every((argument) => command.includes(argument)));
   if (matching.length === 0 && service.commands[0] !== undefined)
-    throw invalid(`${service.port} has other arguments than the definition: change its \`command\` to ${service.commands[0].command}`);
+    throw invalid(`${service.port}: that server's arguments differ from the definition: set \`command\` to ${service.commands[0].command}`);
   const backends = [attempt(() => readBackend()), attempt(() => readNodeBackend(readProject(undefined)))];
   const declared = backends.flatMap((each) => each?.starts.map(({ command }) => ({ command, cwd: resolve(each.folder), variables })) ?? []);
   if (service.commands.length + declared.length === 0) throw invalid(`${service.port}: that server hides its command, so add --command`);

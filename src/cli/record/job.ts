@@ -31,7 +31,7 @@ export interface SavedRecording {
   readonly replays: boolean | null;
   /** Why the recording has ended early, such as a failed command of `--run`, or that it is not in its place. */
   readonly problem: string | null;
-  /** The command of the search. Null if the command of `--run` has failed, or the file is not in its place. */
+  /** The `check` command to run next. Null if the `--run` command failed, or the recording was saved to another path. */
   readonly next: string | null;
 }
 

@@ -104,7 +104,7 @@ it.each([
   expect(result).toMatchObject({ exit, out: expect.stringContaining(text), replayCount });
 });
 
-it('a script that succeeds gets the command of the search', async () => {
+it('after a script succeeds, `record` suggests the `check` command', async () => {
   expect(await record(fileWith(), [post('/order')])).toMatchObject({
     exit: 0,
     saved: { problem: null, next: 'npx lightcone check ./program.mjs --quick' },

@@ -9,7 +9,7 @@ export interface Failure {
   readonly exit: number;
 }
 
-/** With `--json`, these commands print lines, or a value that a script stores. Any other prints exactly one document. */
+/** With `--json`, these commands print lines, or a value that a script stores. Other commands print exactly one JSON document. */
 const VERBS_WITH_JSON_LINES: readonly string[] = ['config', 'gossip', 'up', 'watch'];
 
 /** Hides the password of an address, wherever the user has typed it. */
@@ -32,7 +32,7 @@ export const failureOf = (thrown: unknown): Failure => classify(fileError(thrown
 export const describeFailure = ({ code, message }: Failure): string =>
   code === null || code === 'LC_INTERRUPTED' ? message : `${code}: ${message}`;
 
-/** Decides by the raw words, so that a wrong command or option gets a document too. */
+/** Uses the unparsed arguments, so that an unknown command or option is reported as JSON too. */
 export const printsJsonErrors = (words: readonly string[]): boolean =>
   words.includes('--json') && !VERBS_WITH_JSON_LINES.includes(words[0] ?? '');
 

@@ -164,7 +164,7 @@ it.each([
   [['aks', '--json'], 'there is no command "aks"'],
   [['--json', 'ask'], 'there is no option --json before the command'],
   [['ask', '--json', '--sedes'], 'ask has no option --sedes'],
-])('%j gets its error as a document', async (args, message) => {
+])('%j prints its error as JSON', async (args, message) => {
   const { code, out } = await ran(args);
   expect([code, JSON.parse(out)]).toEqual([2, { error: { code: 'LC_USAGE', message: expect.stringContaining(message) } }]);
 });

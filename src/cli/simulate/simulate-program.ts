@@ -138,7 +138,7 @@ async function search(file: string, load: () => SearchedProgram, given: ProgramS
       report.handOver(finishedWith(sofar));
     },
     async onConfirmed(finding, sofar) {
-      // Other findings than that of `--only` wait for its answer.
+      // Other findings are printed after the status of the `--only` finding.
       if (finding.isOtherRace) return;
       const pausedMs = io.nowMs();
       await report.print(finishedWith(sofar), finding);

@@ -14,7 +14,7 @@ const SHORTEST_RANDOM = { anywhere: 16, inPrefix: 6 };
 /** A loop is represented by its first rounds. */
 const MOST_ROUNDS = 8;
 
-/** Whether the call gets or creates that row. A second call would then find the row, and go on with its id. */
+/** Whether the insert is part of a get-or-create. A second call would then find the row and reuse its id. */
 function isLookedUp(change: Change, uses: readonly Use[]): boolean {
   const own = uses.filter(({ data, isAssumed }) => !isAssumed && data === canonicalName(nameOfChange(change)));
   const insert = own.findIndex(({ access }) => access.insert !== undefined);

@@ -12,7 +12,7 @@ const shareTable = (some: Tables, others: Tables): boolean => some?.some((table)
 const areCovered = (some: Tables, others: Tables): boolean =>
   some !== undefined && some.length > 0 && some.every((table) => others?.includes(table));
 
-/** Stays the same when the finding changes. */
+/** A key that stays the same when the finding is updated. */
 export const causeKeyOf = (finding: DescribedFinding): string => finding.causeId ?? finding.name;
 
 /** Reports print each of these texts as one line. Returns the same object if none has a line break or a control character. */
@@ -34,7 +34,7 @@ export class FindingList<Listed extends DescribedFinding & { readonly origin?: '
   readonly #findings = new Map<string, Listed>();
   readonly #review = new Map<string, ReviewItem>();
   readonly #accepted = new Map<string, string>();
-  /** With all aliases. */
+  /** The names and aliases of all accepted findings. */
   readonly #acceptedNames = new Set<string>();
   /** Of the deadlocks that are findings of the comparison, also accepted ones. */
   readonly #comparedTables: string[] = [];

@@ -23,7 +23,7 @@ export function acceptedReason(accept: Accept, name: string): string | undefined
 export const unusedEntries = (accept: Accept, names: readonly string[]): readonly string[] =>
   Object.keys(accept).filter((entry) => !names.some((name) => matchesPattern(entry, name)));
 
-/** A sentence for each of these names that several findings have. */
+/** Returns a note for each name in `names` that several findings share. */
 export function describeSharedNames(names: readonly string[], findings: readonly DescribedFinding[]): readonly string[] {
   return [...new Set(names)].flatMap((name) => {
     const covered = findings.filter((finding) => withAliases(finding).includes(name)).map(exactNameOf);

@@ -42,11 +42,11 @@ export interface DescribedFinding {
   readonly aliases?: readonly string[];
   /** @internal Present if a later finding shares its name. Commands and `accept` then need this narrower name. */
   readonly exactName?: string;
-  /** @internal `only` asks for another finding. */
+  /** @internal True if `only` names a different finding. */
   readonly isOtherRace?: boolean;
-  /** @internal It may be the finding of `only` after a change of the code. */
+  /** @internal True if this may be the `only` finding after a code change. */
   readonly resemblesAsked?: boolean;
-  /** @internal Its name in earlier releases. Absent: the same. */
+  /** @internal The finding's name in earlier releases. Absent if the name is unchanged. */
   readonly releasedName?: string;
   /** @internal Its only damage is in new rows that no statement was seen to read. */
   readonly isOnlyInLog?: boolean;

@@ -65,7 +65,7 @@ export interface ComparisonResult<Finding = ComparisonFinding> {
   readonly findings: readonly Finding[];
   /** With the accepted items. */
   readonly review?: readonly ReviewItem[];
-  /** Present if `only` names a finding or an item to review. `isFound`: it has come again. */
+  /** Present if `only` names a finding or an item to review. `isFound` is true if the search reproduced it. */
   readonly asked?: { readonly name: string; readonly isFound: boolean } | undefined;
   /** Present if the finding of `only` is fixed: its operations work, and none of their `orders` gave it. They may have given other findings. */
   readonly gone?: { readonly name: string; readonly orders: number } | undefined;

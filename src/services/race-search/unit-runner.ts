@@ -51,7 +51,7 @@ export interface Manner {
 /** What is known of the unit that is being tried. */
 interface UnitState extends Manner {
   readonly label: string;
-  /** It has an open finding. */
+  /** The unit has an open finding. */
   hasFinding: boolean;
   /** Wrong answers and errors. They are examined last, because wrong data would probably be their cause. */
   readonly lesser: Objection[];
@@ -168,7 +168,7 @@ export class UnitRunner {
     ];
   }
 
-  /** The finding that the user asks for must not pass while it is in doubt. A doubt has no cause yet, so it may be named after any table. */
+  /** Unconfirmed suspicions that keep `only` from passing. Their cause is unknown, so they match by kind and operations, not table. */
   get doubtsAboutOnly(): readonly string[] {
     const isAskedFor = ([name]: readonly [string, string]): boolean =>
       `${this.#request.only}:`.startsWith(`${name.split(':', 2).join(':')}:`);

@@ -59,7 +59,7 @@ export interface RealDatabase {
   readonly kind: DatabaseKind;
   /** The databases to create. The first takes the place of the usual one. */
   readonly names: readonly string[];
-  /** MySQL only: the original name of a copy that has become the first of `names`. Its triggers and views may still use it. */
+  /** MySQL only: the original name of the copied database that is loaded as `names[0]`. Triggers and views may still use this name. */
   readonly formerName?: string | undefined;
   /** The users to create. Any other user can log in too. */
   readonly users: readonly string[];

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { statementInWords, tokensOf } from './sql-text.ts';
 
-it('a statement that loses its middle closes the string or the name in which it is cut', () => {
+it('shortening a statement closes the string or quoted name that the cut leaves open', () => {
   const columns = [...'abcdefgh'].map((column) => `"${column}'s name" = $1`);
   const tokens = tokensOf(`UPDATE users SET ${columns.join(', ')} WHERE id = 1`, ['O\'Brien "Bo" Ltd']);
   for (let most = 60; most < 200; most++)

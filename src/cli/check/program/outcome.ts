@@ -5,7 +5,7 @@ import { conclude } from '../../../verdicts/checkers/index.ts';
 
 export interface Circumstances {
   readonly keepGoing: boolean;
-  /** The value of `--only`, with which another finding does not end the search. */
+  /** The value of `--only`. If it is set, only that finding ends the search. */
   readonly only?: string | undefined;
   /** What the definition or the options ask for, and real processes cannot do. */
   readonly notTested: readonly string[];

@@ -93,7 +93,7 @@ export function reportSoFar(given: FinishedCheck, io: Io): void {
   const check = sanitize(given);
   const { judged, printed, args } = check;
   const layout = terminalLayout(io, args, true);
-  // Other findings than that of `--only` wait for its answer.
+  // Other findings are printed after the status of the `--only` finding.
   const fresh = judged.findings.filter((finding) => !printed.has(finding) && !finding.isOtherRace);
   const output = recordOutput(io, (early) => {
     for (const { name, isInTestProcess } of fresh)

@@ -16,10 +16,10 @@ import type { Io } from '../../shell/verb.ts';
 export const mayBeSecretVariable = (name: string): boolean =>
   /PASS(WORD|WD|PHRASE)|SECRET|(TOKEN|APIKEY)$|_(KEY|PASS|PWD|URL|URI|DSN)$/.test(name);
 
-/** A recording on the developer's own SQLite file is private too. */
+/** True for a copy, and for a private recording, such as a recording made on the developer's own SQLite file. */
 export const usesOwnData = ({ isCopy, recording }: RealProgram): boolean => isCopy === true || isInPrivateFolder(recording?.path ?? '');
 
-/** The passwords, tokens and cookies of a private recording. Those of any other recording are committed. */
+/** The passwords, tokens and cookies of a private recording. Other recordings are committed, so their values are not secret. */
 export function credentialsOfRecording(program: RealProgram): readonly string[] {
   if (program.recording === undefined || !usesOwnData(program)) return [];
   const values = [...findSecrets(readHar(program.recording.path).entries, []).keys()];

@@ -93,7 +93,7 @@ it.each([
   expect(JSON.stringify(finding)).not.toMatch(/ann@|private|4111/);
 });
 
-it('the limits of a pass show no value of the statements that they quote', () => {
+it('the "not tested" lines hide the values in the statements that they quote', () => {
   const linesWith = (value: string): readonly string[] => [
     `a possible race of pay+pay after \`GET cart:${value}\`, because its step did not come`,
     `a possible race of a+a after \`with t as (select ${value === '?' ? value : "'a`nn'"})\`, because its step did not come`,

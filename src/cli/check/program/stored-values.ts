@@ -11,7 +11,7 @@ const SQL_VERB =
   /^\(*(select|insert|update|delete(?! \/)|with|merge|replace|call|do|begin|start|commit|rollback|savepoint|release|lock|pragma|create|alter|drop|set (local|session|transaction))([ ;]|$)/i;
 /** A quoted name, a string whose end may be cut off, or a number. */
 const SQL_TOKEN = /"[^"]*"|'(?:[^']|'')*'?|(?<![\w$])\d\w*(\.\d+)?/g;
-/** Of MongoDB, Redis or HTTP: the command, with its collection or the first word of its key or path. */
+/** The start of a MongoDB, Redis or HTTP statement: the command, with its collection or the first word of its key or path. */
 const COMMAND_HEAD = /^(\S+?\.\w+\(|\S+( (\/(api|v\d+)(?=\/))*\/[a-z_-]+(?=[/? ]|$)| [a-z_-]+(?=:))?)/;
 /** The names of fields in JSON, in a document and in a form, and the commands within an EXEC of Redis. */
 const NAME_IN_COMMAND =
@@ -25,7 +25,7 @@ const QUOTED_STATEMENT =
   /(?<= after `).*?(?=`, (?:and of|because) )|(?<=`)(?:[A-Z]{3,} |select |[\w.-]+\.\w+\([{[])[^`]+(?=`)|(?<=at a limit on ).*(?=, )|(?<=^Repeated: |a deadlock ends ).*/g;
 const FIELD_WITH_VALUE = /([\w.]+) = ("(?:[^"\\]|\\.)*"|(?!\d+\b)[^\s,;]{8,})( instead of "(?:[^"\\]|\\.)*")?/g;
 
-/** The key of a row or a document, and all but the first word of a key of Redis. A token or an address may be a key. */
+/** The key of a row or a document, and all but the first word of a key of Redis. Keys can be tokens or email addresses. */
 const KEY = /(?<= (?:row|document) )(?:"(?:[^"\\]|\\.)*"|\d+|\((?:[^()"]|"(?:[^"\\]|\\.)*")*\))|(?<=\bthe key [\w-]*:)\S*[^\s:]/g;
 /** A small number is a harmless id. */
 const VALUE_IN_KEY = /"(?:[^"\\]|\\.)*"|\d{10,}|^(?!\d+$|[("]).+/g;
@@ -35,7 +35,7 @@ const hideCredentials = (text: string): string =>
     .replace(KEY, (key) => key.replace(VALUE_IN_KEY, '?'))
     .replace(FIELD_WITH_VALUE, (field, name: string) => (isSecretName(name) ? `${name} = [redacted]` : field));
 
-/** `shown` has the values that may stay. */
+/** Replaces each value in the statement with `?`, except constants and the values in `shown`. */
 export function hideValuesOfStatement(statement: string, shown: ReadonlySet<string>): string {
   const hide = (token: string): string => (CONSTANT.test(token) || shown.has(token.replace(/^["']|["']$/g, '')) ? token : '?');
   if (SQL_VERB.test(statement)) return statement.replace(SQL_TOKEN, (token) => (token.startsWith('"') ? token : hide(token)));

@@ -45,7 +45,7 @@ const operationsIn = (name: string): string | undefined => name.split(':')[1];
 
 /**
  * Each finding gets a test for each group of operations that shows it, and so does the finding of `--only` once it is fixed.
- * A test accepts the other findings of its operations, which have their own tests. A new finding still fails it.
+ * A test accepts the other findings of its operations, which have their own tests. The test still fails on a new finding.
  */
 function addRegressionTest(report: PendingReport, { findings, only, judged, redact }: EndedSearch, path: string): PendingReport {
   const checks = findings.flatMap(({ finding, fixCheck }) =>

@@ -7,7 +7,7 @@ const FROM_FIRST_VALUE = /('|\$\w*\$|--|\/\*|\[).*/s;
 const TABLE = /\b(?:FROM|INTO|UPDATE|JOIN|TABLE) ([\w."`]+)/gi;
 const SQL_START = /^(SELECT|INSERT|UPDATE|DELETE|WITH|ALTER|CREATE) /i;
 const MONGODB_START = /^db\./;
-/** A database or collection of MongoDB, or a name of MySQL. */
+/** A MongoDB database or collection name, or a MySQL identifier in backticks. */
 const QUOTED_NAME = /(?<=\.get(?:SiblingDB|Collection)\(")[^"]+|(?<=[ .(]`)[^`]+/g;
 
 /** Keywords and identifiers. MySQL has strings in double quotes. */

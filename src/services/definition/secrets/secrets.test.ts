@@ -182,7 +182,7 @@ it.each([
   expect([command, 'password=raised-beds'].map(redact)).toEqual([command, 'password=[redacted]']);
 });
 
-it('the address of a database is no login, unless the name of its variable says so', () => {
+it('a database address is not treated as a secret, unless its variable has a name such as DB_PASSWORD', () => {
   const address = 'localhost:27017/community-garden';
   expect([isSecretVariable('DB_ADDRESS', address), isSecretVariable('DB_PASSWORD', address)]).toEqual([false, true]);
 });

@@ -6,7 +6,7 @@ import { findParts, lineAt, lineBreaksOf, maskSql, POSTGRES_PARTS, type SqlFile,
 /** What pg_dump writes for psql, and a setting that servers before 17 do not know. */
 const DUMP_PREAMBLE = /^(\\(un)?restrict \w+|SET transaction_timeout = 0;)\s*$/;
 const COPY_WITH_ROWS = /^([ \t]*COPY\s(?:[^;"]|"[^"]*"){0,20000}?\sFROM\s+stdin\b[^;\n]*;[ \t]*\r?\n)([\s\S]*?)^\\\.[ \t]*$/gim;
-/** Comments, quoted text, lines for psql, and each COPY with its rows. What looks like a statement within them is none. */
+/** Comments, quoted text, psql commands, and each COPY with its rows. Text inside these must not be treated as a statement. */
 export const POSTGRES_DATA = new RegExp(`${POSTGRES_PARTS.source}|${COPY_WITH_ROWS.source}|^SET transaction_timeout = 0;`, 'gim');
 const COPY_FROM_STDIN = /\bCOPY\s[^;]*?\sFROM\s+stdin\b/gi;
 /** They change only what psql prints, or when it stops. */

@@ -71,7 +71,7 @@ async function createDefiners(connection: Connection): Promise<void> {
 /** MariaDB rejects some statements that MySQL accepts, and most of its errors do not say which server it is. */
 async function describeStandIn(connection: Connection): Promise<string> {
   const [rows] = await connection.query<RowDataPacket[]>("SHOW VARIABLES LIKE 'version'").catch(() => []);
-  return String(rows?.[0]?.Value).includes('MariaDB') ? ' (on MariaDB, which stands in for MySQL; LIGHTCONE_MYSQL can name a mysqld)' : '';
+  return String(rows?.[0]?.Value).includes('MariaDB') ? ' (on MariaDB, which stands in for MySQL; or set LIGHTCONE_MYSQL to a mysqld)' : '';
 }
 
 /** Runs each file in a new session, and names the file and line of an error. */

@@ -24,7 +24,7 @@ const missingRole = (error: unknown): string | undefined => /^role "(.+)" does n
 /** A file that does not is a single transaction, so a failure leaves nothing of it behind. */
 const commits = (sql: string): boolean => /(^|;)\s*commit\b/i.test(maskSql(sql, 'postgres'));
 
-/** Splits as psql does. */
+/** Splits a file into statements, as psql does. */
 export function statementsOf(file: SqlFile): readonly SqlFile[] {
   const masked = `${maskSql(file.sql, 'postgres')};`;
   const [statements, copies] = [[] as SqlFile[], [...file.copies]];
@@ -101,7 +101,7 @@ async function sendStatement(pg: Pg, client: Client, statement: SqlFile): Promis
 /** As one query. If that cannot be one transaction, statement by statement, as psql and the tools' `no transaction` modes do. */
 async function sendFile(pg: Pg, client: Client, file: SqlFile): Promise<void> {
   const wasInTransaction = client.getTransactionStatus() === 'T';
-  // pg_dump commits its large objects. After a COMMIT, the file could not be sent again with a role that it lacks.
+  // pg_dump commits its large objects. After a COMMIT, the whole file cannot be retried once a missing role has been created.
   if (!CHANGES_SERVER.test(maskSql(file.sql, 'postgres')) && !/^BEGIN;\s+(SELECT pg_catalog\.lo_open|COMMIT;)/m.test(file.sql)) {
     try {
       return await sendCreatingRoles(pg, client, file);

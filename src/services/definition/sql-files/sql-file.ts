@@ -10,7 +10,7 @@ export interface SqlFile {
   readonly sql: string;
   /** The rows of each `COPY ... FROM stdin`, in order. */
   readonly copies: readonly string[];
-  /** The lines of the file before `sql`, if that is only one of its statements. */
+  /** The number of lines before `sql` in the file. Set if `sql` is a single statement of the file. */
   readonly linesBefore?: number;
   /** `sql` with one character for each byte. Present if the file is not UTF-8, as a MySQL dump of binary columns. */
   readonly bytes?: string;

@@ -163,7 +163,7 @@ describe('a file for psql', () => {
     expect(statementsOf({ path: '', sql: statements.join(''), copies: [] }).map(({ sql }) => sql)).toEqual(statements);
   });
 
-  it('is split into statements that know their lines, and are together no longer than the file', () => {
+  it('is split into statements that store their line offset instead of being padded with blank lines', () => {
     const statements = statementsOf({ path: '', sql: 'SELECT\n1;\n'.repeat(100), copies: [] });
     expect(statements.at(-1)).toMatchObject({ sql: '\nSELECT\n1;', linesBefore: 197 });
   });

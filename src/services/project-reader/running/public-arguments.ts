@@ -1,4 +1,4 @@
-/** Tells which arguments of a running process may be committed. An argument is private unless a rule here shows that it is no secret. */
+/** Tells which arguments of a running process may be committed. An argument is private unless a rule here shows it is not a secret. */
 import { spawnSync } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
@@ -18,7 +18,7 @@ const OPTION_NAME = /^(--([a-z][a-zA-Z.-]*\d?)?|-[A-Z]|-[a-z]{1,3})$/;
 const USUAL_WORD =
   /^(\d{0,2}|run|runserver|serve|server|start|dev|exec|localhost|127\.0\.0\.1|0\.0\.0\.0|\[?::1?\]?|-|-X[ms][xsn]\d+[kmg])$/;
 
-/** Searches the index, and so no edit that has not been staged. Other users can see command lines, so git reads the text from a pipe. */
+/** Searches git's index, so unstaged edits do not count. The text goes through stdin, because other users can see command lines. */
 const isInTrackedFiles = (text: string, cwd: string): boolean =>
   !text.includes('\n') && spawnSync('git', ['grep', '--cached', '-qIFw', '-f', '-', '--', ':/'], { cwd, input: text }).status === 0;
 
@@ -29,7 +29,7 @@ function isPythonEntry(value: string, cwd: string): boolean {
   return source !== '' && new RegExp(`\\b${name}\\b`).test(source);
 }
 
-/** `option` is the name of the option before the value, or empty. A password may happen to be a word of the project. */
+/** `option` is the name of the option before the value, or empty. A secret option's value is private even if a tracked file has it. */
 export function isPublicArgument(value: string, option: string, { cwd, port, isProgram }: ProcessContext): boolean {
   if (hasSecretName(option) && !value.startsWith('--')) return false;
   if (OPTION_NAME.test(value) || USUAL_WORD.test(value.replace(new RegExp(`(^|:)${port}$`), ''))) return true;

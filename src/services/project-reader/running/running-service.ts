@@ -57,7 +57,7 @@ function findListener({ processes, listeningPorts }: ProcessTable, port: number)
   return listener;
 }
 
-/** `privateArguments` are those of the definition whose copy is renewed. Throws LC_USAGE. */
+/** `privateArguments` are the secret placeholders in the existing definition, if there is any. Throws LC_USAGE. */
 export function readRunningService(port: number, privateArguments: readonly string[]): RunningService {
   const table = readProcessTable();
   const listener = findListener(table, port);

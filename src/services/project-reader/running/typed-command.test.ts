@@ -60,7 +60,7 @@ describe('the command of a process', () => {
     expect(typed(['sh', '-x', value])).toMatchObject({ command: 'sh -x "$SECRET_ARGUMENT_2"', variables: { SECRET_ARGUMENT_2: value } });
   });
 
-  it('never has an unknown value, whatever its option and its form', () => {
+  it('never contains an unrecognized value, whatever the option and however the value is attached', () => {
     const texts = fc.string({ unit: fc.constantFrom('a', 'B', '7', '.', ':', '/', '_', ' ', '@'), maxLength: 6 });
     const property = fc.property(fc.stringMatching(/^--?x[a-z]{0,2}$/), fc.boolean(), texts, texts, (option, isJoined, start, end) => {
       const value = `${start}hunter${end}`;

@@ -19,7 +19,7 @@ export interface CommandOptions {
   /** The variables of Lightcone's own process. */
   readonly own: Partial<Variables>;
   readonly port: number;
-  /** Those of an existing definition. They stay private even if a tracked file now has their values. */
+  /** The secret placeholders in an existing definition. These arguments stay private even if a tracked file now has their values. */
   readonly privateArguments: readonly string[];
 }
 

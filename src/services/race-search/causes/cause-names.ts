@@ -1,12 +1,12 @@
 /**
- * The names of a cause, from the broadest to the narrowest. They come from one run alone, so no state has to be saved for `only` and `accept`.
+ * The names of a cause, from the broadest to the narrowest. They are derived from a single run, so `only` and `accept` need no saved state.
  *
  *     race:pay+pay:cards                          the operations and the damaged table
  *     race:pay+pay:cards:points                   the damaged column, or the error
- *     race:pay+pay:cards:points:read-by-id        the stale read: its table if that is another, and the columns of its filter
- *     race:pay+pay:cards:points:read-by-id:3fa9   a hash of that statement and of the text of its line
+ *     race:pay+pay:cards:points:read-by-id        the stale read: its table (unless that is the damaged table), and its filter columns
+ *     race:pay+pay:cards:points:read-by-id:3fa9   a hash of that statement and of its source line's text
  *
- * A finding gets the first name that no other read of its operations could share. That name still means the same read after a fix of another.
+ * A finding gets the first name that no other read of its operations could share. Fixing another read does not change what it names.
  */
 import { hash } from 'node:crypto';
 import { groupBy } from '../../../base/core/index.ts';
@@ -26,7 +26,7 @@ const HASH_LENGTH = 4;
 const MOST_ROUNDS = 16;
 const ROWS = 'rows';
 
-/** The damaged columns, or the error. The first is a part of released names, and must not change. */
+/** The damaged columns, or the error. The first element appears in the finding names of earlier releases, so it must not change. */
 function harmsOf({ objection, damage }: Conflict): readonly [string, ...string[]] {
   if (objection.kind === 'answer') return [objection.kind];
   if (objection.kind === 'error') {
@@ -42,7 +42,7 @@ const wordOf = (name: string): string => name.replace(/[^\p{L}\d]+/gu, '_');
 const tableOf = (name: string): string => wordOf(placeInName(name.replace(/^\S+ /, '').split('.').at(-1) as string)).toLowerCase();
 const isOnDamagedTable = ({ objection }: Conflict, { data }: Use): boolean => tableOf(data) === tableOf(placeOf(objection));
 
-/** Such as `read-cards-by-owner`. A lock, an order or further selected columns do not change it. */
+/** Such as `read-cards-by-owner`. Adding a lock, ORDER BY or more selected columns does not change the result. */
 function describeUse(conflict: Conflict, use: Use): string {
   const filter = Object.keys(use.access.where).map(columnKey).sort().slice(0, MOST_FILTER_COLUMNS).map(wordOf);
   return [
@@ -68,7 +68,7 @@ export function namesOf(conflict: Conflict): readonly [string, string, string, s
   return [nameOf(objection), ofHarm, ofRead, `${ofRead}:${hash('sha1', identity).slice(0, HASH_LENGTH)}`];
 }
 
-/** The names of release 46d25837, which did not know cycles. Empty if they are the same. */
+/** The names that release 46d25837 used, before cycles were analyzed. Empty if they equal the current names. */
 export function releasedNamesOf(conflict: Conflict): readonly string[] {
   const objection = withoutFocus(conflict.objection);
   return nameOf(objection) === nameOf(conflict.objection) ? [] : namesOf({ ...conflict, objection }).slice(0, 2);
@@ -102,7 +102,7 @@ function otherReadsOf(survey: Survey, { objection, cycle }: Conflict): readonly 
 }
 
 /** The names that no other read could share. The broadest comes first. */
-export function ownNamesOf(survey: Survey, conflict: Conflict): readonly string[] {
+export function unambiguousNamesOf(survey: Survey, conflict: Conflict): readonly string[] {
   const [harm] = harmsOf(conflict);
   const isOfColumn = conflict.objection.kind === 'effects' && harm !== ROWS;
   const isOfLock = conflict.objection.kind === 'error' && ['deadlock', 'locked-database'].includes(describeCause(conflict));
@@ -114,7 +114,7 @@ export function ownNamesOf(survey: Survey, conflict: Conflict): readonly string[
   return namesOf(conflict).slice([withSamePlace, withSameHarm, withSameFilter].filter(({ length }) => length > 0).length);
 }
 
-/** Whether the conflict may be the finding of that name after a change of its code: it does the same harm, and begins in the same table. */
+/** Whether the conflict may be finding `name` after a code change: it does the same harm, and its stale read is in the same table. */
 export function resembles(conflict: Conflict, name: string): boolean {
   // A fix may change the filter, turn the read into a write, or hide it in a routine.
   const tableIn = (cause: string): string => cause.replace(/-by-.*/, '').replace(/^\w+/, '');

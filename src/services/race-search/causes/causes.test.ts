@@ -1,4 +1,4 @@
-/** Which reads are one finding, and what `only` and `accept` make of their names, on a model of a database. */
+/** Tests how stale reads are grouped into findings, and how `only` and `accept` match their names, on a model of a database. */
 import { describe, expect, it } from 'vitest';
 import type { Accept } from '../acceptance.ts';
 import { Comparison } from '../comparison.ts';
@@ -73,7 +73,7 @@ describe.each(scenarios)('two stale reads %s', (_, [first, second], [firstTable,
     expect(await compare({ pay }, { only: b, accept: { [a]: 'known' } })).toMatchObject({ answer: 'still there', open: [b] });
   });
 
-  it.each([0, 1])('keep their answers apart after read %i is fixed', async (index) => {
+  it.each([0, 1])('get separate answers from `only` after read %i is fixed', async (index) => {
     const names = await namesOfBoth();
     const [fixed, left] = index === 0 ? names : [names[1], names[0]];
     const halfFixed = { pay: index === 0 ? inTurn(locked(first, firstTable), second) : inTurn(first, locked(second, secondTable)) };
@@ -83,7 +83,7 @@ describe.each(scenarios)('two stale reads %s', (_, [first, second], [firstTable,
   });
 });
 
-it('a released name that covers two causes accepts both, and a note gives their narrower names', async () => {
+it('a name from an earlier release that covers two causes accepts both, and a note gives their narrower names', async () => {
   const pay = inTurn(incrementing('cards.points'), incrementing('cards.prepaid'));
   expect(await compare({ pay }, { accept: { 'race:pay+pay:cards': 'known' } })).toMatchObject({
     open: [],

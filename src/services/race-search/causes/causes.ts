@@ -12,7 +12,7 @@ import { harmOf } from '../harm/harm.ts';
 import type { Advice } from '../remedies/advice.ts';
 import { blamedStepsOf } from '../remedies/cause-words.ts';
 import type { Survey } from '../survey/survey.ts';
-import { namesOf, ownNamesOf, releasedNamesOf, resembles } from './cause-names.ts';
+import { namesOf, releasedNamesOf, resembles, unambiguousNamesOf } from './cause-names.ts';
 import type { Conflict } from './conflicts.ts';
 import { findingOf } from './finding-of.ts';
 import { areEqual, explains, haveSameRead, isOfAnswers } from './same-cause.ts';
@@ -25,18 +25,18 @@ interface Cause {
   readonly conflict: Conflict;
   readonly advice: Advice;
   readonly finding: ComparisonFinding;
-  /** The name that release b0ce01f2 gave it beside another cause in the same table. */
+  /** The name that release b0ce01f2 gave this cause if another cause damaged the same table. */
   readonly numberedName: string;
-  /** Those of all its conflicts. */
+  /** The names of all conflicts of this cause. */
   readonly names: Set<string>;
-  /** Its name with each other group of operations, by their label. */
+  /** The name of this cause in each other group of operations, keyed by the group's label. */
   readonly namesOfOtherPairs: Map<string, string>;
   readonly cycles: Suspect[];
   readonly damage: Set<string>;
   isOnlyInLog: boolean;
-  /** One of its conflicts may be the finding that the user asks for, with changed code. */
+  /** True if a conflict of this cause may be the `only` finding after a code change. */
   resemblesAsked: boolean;
-  /** The headline under each other broad name. */
+  /** Maps each other broad name of this cause to its headline. */
   readonly related: Map<string, string>;
 }
 
@@ -91,7 +91,7 @@ export class Causes {
     return this.#causes.some((other) => other !== own && other.names.has(name));
   }
 
-  /** The name that keeps its alert of code scanning open: that of 46d25837 if no other cause had it, and otherwise that of b0ce01f2. */
+  /** The name that keeps an existing code scanning alert open: the name from release 46d25837 if it is unique, or else from b0ce01f2. */
   #releasedNameOf(cause: Cause): string {
     const others = this.#causes.filter((other) => other !== cause).map(({ conflict }) => conflict.objection);
     const [name, oldName] = [cause.conflict.objection, withoutFocus(cause.conflict.objection)].map(nameOf) as [string, string];
@@ -113,7 +113,7 @@ export class Causes {
     const isHiddenByAccept = isCauseAccepted && !isConflictAccepted && !hasSameRead;
     const isAskedFor = namesOf(conflict).some((name) => matchesPattern(this.#only, name));
     if (isAskedFor && (nameOf(objection) !== nameOf(first.objection) || isHiddenByAccept)) return false;
-    // Without its source line, the conflict has another hash than the name that is asked for. Its own confirmation traces it.
+    // An untraced conflict has no source line, so its hash cannot match `only`. Keep it separate: confirming it traces the line.
     if (!hasSameRead && !names.has(this.#only) && `${this.#only}:`.startsWith(`${namesOf(conflict)[2]}:`)) return false;
     if (isCauseAccepted === isConflictAccepted) return true;
     if (isConflictAccepted && !hasSameRead && nameOf(objection) === nameOf(first.objection)) return false;
@@ -159,7 +159,7 @@ export class Causes {
     const label = labelOfExperiment(objection.trial.experiment);
     if (label !== labelOfExperiment(cause.conflict.objection.trial.experiment)) {
       getOrCreate(cause.advice.related, label, () => objection);
-      getOrCreate(cause.namesOfOtherPairs, label, () => ownNamesOf(this.#survey, conflict)[0] as string);
+      getOrCreate(cause.namesOfOtherPairs, label, () => unambiguousNamesOf(this.#survey, conflict)[0] as string);
     }
     for (const each of allNamesOf(conflict)) cause.names.add(each);
     cause.isOnlyInLog &&= isOnlyInLog(this.#survey, conflict);
@@ -169,9 +169,9 @@ export class Causes {
     return cause.finding.name;
   }
 
-  /** A cause that no other read has predicted takes a narrower name than the earlier findings, and at last a number. */
+  /** Picks an unused name: the `only` name if it fits, or else the broadest. If all names are taken, appends a number. */
   #chooseName(conflict: Conflict): string {
-    const free = ownNamesOf(this.#survey, conflict).filter((name) => !this.#isTaken(name));
+    const free = unambiguousNamesOf(this.#survey, conflict).filter((name) => !this.#isTaken(name));
     return free.find((name) => name === this.#only) ?? free[0] ?? `${namesOf(conflict)[3]}-${this.#causes.length + 1}`;
   }
 

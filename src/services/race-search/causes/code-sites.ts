@@ -14,7 +14,7 @@ export const staleOperationOf = ({ objection, cycle }: Conflict): string | undef
 /** The position of the cycle's first statement in its operation. */
 export const positionOf = (conflict: Conflict): string => `${staleOperationOf(conflict)} ${conflict.cycle?.positions[0]}`;
 
-/** Undefined if a step has no line. Two runs may choose different frames of one stack, so equal stacks count too. */
+/** Undefined if a step has no source line. Two runs may choose different frames of the same stack, so equal stacks also match. */
 export function areOnSameLine(a: ServiceStep | undefined, b: ServiceStep | undefined): boolean | undefined {
   if (a?.line === undefined || b?.line === undefined) return undefined;
   return (a.line.file === b.line.file && a.line.line === b.line.line) || (a.source !== undefined && a.source === b.source);
@@ -29,7 +29,7 @@ export class CodeSites {
     this.#knowledge = knowledge;
   }
 
-  /** Adds the `site` of the conflict, if it is known or can tell the conflict from an earlier conflict. */
+  /** Adds the conflict's `site` if it is known. Runs a trace only if an earlier conflict began with the same statement elsewhere. */
   *locate(conflict: Conflict): Work<Conflict> {
     const [step, position] = [conflict.cycle?.opening.from.step, positionOf(conflict)];
     if (step === undefined) return conflict;

@@ -25,7 +25,7 @@ import { type Sighted, Sightings } from './sightings.ts';
 const NOT_WAITED = 'It is not known whether the service mends this minutes later: the login of `prepare` had expired by then.';
 
 export class Findings {
-  /** The finding of `only` does not end the comparison yet, so that the other likely races of its pair are reported too. */
+  /** While true, the comparison continues after the `only` finding, so that the other likely races of its pair are reported too. */
   searchesPair = false;
   /** The value of `only`, unless it selects just a pair. */
   readonly #asked: string | undefined;
@@ -73,7 +73,7 @@ export class Findings {
   get hasToStop(): boolean {
     const { keepGoing, only } = this.#options;
     if (only === undefined) return !keepGoing && this.all.some((finding) => !this.#isAccepted(finding));
-    // A finding that is accepted under another name does not answer for this name, which a further cause may have.
+    // Keep searching if the match is accepted under another name: a second cause may also have the `only` name.
     const isAnswer = (finding: ComparisonFinding): boolean =>
       !finding.isOtherRace && (!this.#isAccepted(finding) || this.#survey.knowledge.isAccepted(only));
     const isGuess = ({ name, causeId }: ComparisonFinding): boolean => causeId?.startsWith('review') === true && name !== only;
@@ -85,7 +85,7 @@ export class Findings {
     return this.#breakdowns.has(name);
   }
 
-  /** Whether the finding of that name is neither accepted, nor another race than `only` asks for. Only such a finding saves experiments. */
+  /** Whether the finding is not accepted and, with `only`, is the requested finding. Only open findings let the search skip experiments. */
   isOpen(name: string): boolean {
     return this.all.some((finding) => finding.name === name && !finding.isOtherRace && !this.#isAccepted(finding));
   }

@@ -17,11 +17,11 @@ function familyOf({ trial }: Objection): string {
   return schedule.kind === 'redelivery' ? 'redelivery' : 'overlap';
 }
 
-/** The same cycle, with the other call as the stale call. */
+/** Whether both are the same cycle with the two calls swapped. */
 const areMirrored = ({ positions }: Suspect, { positions: [read, rival, from, to] }: Suspect): boolean =>
   positions.join('\n') === [from, to, read, rival].join('\n');
 
-/** Any call may have come between the same read and write. */
+/** Cycles are equal if they are mirrored, or have the same read and write, whichever call came in between. */
 export const areEqual = (a: Suspect, b: Suspect): boolean =>
   (a.positions[0] === b.positions[0] && a.positions[3] === b.positions[3]) || areMirrored(a, b);
 
@@ -36,25 +36,25 @@ export function haveSameRead({ starts }: Survey, known: Conflict, conflict: Conf
   const hasSameWrite = statementOf(a.closing.to.step) === statementOf(b.closing.to.step);
   const hasSameDamage = conflict.damage.some((name) => known.damage.includes(name));
   const isSameRoute = (starts.optionsOf(operation)?.kind ?? operation) === (starts.optionsOf(otherOperation)?.kind ?? otherOperation);
-  // A helper that loads a row serves reads with unrelated writes.
+  // The same line is not enough: a shared helper may load a row for unrelated writes.
   const isSameLine = areOnSameLine(known.site, conflict.site);
   if (isSameLine !== undefined) return isSameLine && (hasSameWrite || hasSameDamage);
-  // Without lines, shared code is known by the statements between the read and the write.
+  // Without source lines, shared code is recognized by the statements between the read and the write.
   const hasSameResult = hasSameDamage || b.closing.to.step.collision !== null;
   return hasSameWrite && (isSameRoute || (a.window === b.window && hasSameResult));
 }
 
-/** `knownDamage` is all that the known cause has damaged so far. */
+/** Whether `conflict` has the same cause as `known`. `knownDamage` is everything that cause has damaged so far. */
 export function explains(survey: Survey, known: Conflict, knownDamage: ReadonlySet<string>, conflict: Conflict): boolean {
   const [first, { objection, cycle, interrupted, damage }] = [known.objection, conflict];
-  // Wrong data is no detail of a wrong answer, but it may be that of a deadlock.
+  // Wrong data joins a wrong answer or an error only if both have the same damage, as can happen with a deadlock.
   const hasSameDamage = damage.some((name) => knownDamage.has(name));
   if (familyOf(first) !== familyOf(objection) || (isOfAnswers(first) && !isOfAnswers(objection) && !hasSameDamage)) return false;
   if (familyOf(first) === 'redelivery') return nameOf(first) === nameOf(objection);
   const isSamePair = labelOfExperiment(first.trial.experiment) === labelOfExperiment(objection.trial.experiment);
   const addsNothing = damage.every((name) => knownDamage.has(name));
   if (known.cycle !== undefined && cycle !== undefined) {
-    // Two requests that nothing keeps apart do the same damage at many holds, each with a slightly different cycle.
+    // Two unsynchronized requests do the same damage at many holds, each with a slightly different cycle.
     const isVariant = areMirrored(known.cycle, cycle) || (addsNothing && !(isDamagingRead(known.cycle) && isDamagingRead(cycle)));
     return haveSameRead(survey, known, conflict) || (isSamePair && isVariant);
   }

@@ -97,7 +97,7 @@ export class Sightings {
       sightings++;
       // What only a first request writes is no damage.
       if (tries === 1 && !isStateful && !damage.every(isKnown)) continue;
-      // Any other doubt of that name may be about another cause.
+      // Remove only the NOT_YET entry: any other entry under this name may belong to a different cause.
       if (this.#unconfirmed.get(nameOf(suspicion))?.includes(NOT_YET)) this.#unconfirmed.delete(nameOf(suspicion));
       return { objection, runId: undefined, repeats: { seen: sightings, tried: REPEATS + tries } };
     }

@@ -32,7 +32,7 @@ export interface Suspect extends Cycle {
   /** The serial run in which the stale call comes last. It shows what that call does after seeing the other call's writes. */
   readonly serial: Trial;
   readonly hasDamage: boolean;
-  /** The stale call leaves out the write of this cycle when it comes second. */
+  /** The read guards the write: when the stale call runs second in a serial run, it skips the write of this cycle. */
   readonly isCheck: boolean;
   /** The statements of the stale call from the beginning of the cycle to its end. */
   readonly window: string;

@@ -70,7 +70,7 @@ export class FixCheck {
     }
   }
 
-  /** Adds whether the finding has come again. If it has not, adds that it is gone, or why that is not known. */
+  /** Adds to the result whether the finding was reproduced. If it was not, adds `gone`, or a gap that says why it could not be checked. */
   conclude(result: ComparisonResult): ComparisonResult {
     const { name } = this.#named;
     const { findings, review = [], left, gaps } = result;
@@ -78,12 +78,12 @@ export class FixCheck {
     const isFound = findings.some(({ isOtherRace }) => !isOtherRace) || review.some((item) => this.#isAskedItem(item));
     const answered = this.namesFinding ? { ...result, asked: { name, isFound } } : result;
     if (isFound || left.length > 0 || gaps.length > 0) return answered;
-    // A finding that is accepted under its own name is known to be another finding.
+    // A finding that is accepted under its own name is known to differ from the `only` finding.
     const twin = findings.find((each) => each.resemblesAsked && (!isAccepted(each) || this.#survey.knowledge.isAccepted(name)));
     const remnant = review.find((item) => this.#isRemnant(item) && !isAccepted(item));
     const doubt =
       (twin && `${twin.name} does the same harm with a similar read. If that is another race, add --accept ${exactNameOf(twin)}`) ??
-      (remnant && `${remnant.name} is left to review: mend that, or accept it`) ??
+      (remnant && `${remnant.name} is listed under "To review": fix or accept that item`) ??
       this.#findDoubt();
     if (doubt !== null) return { ...answered, gaps: [`it is not known whether ${name} is fixed, because ${doubt}`] };
     if (this.namesFinding) return { ...answered, gone: { name, orders: this.#orders.size } };
@@ -95,12 +95,12 @@ export class FixCheck {
     return Object.hasOwn(EXCUSES, this.#named.name.split(':').at(-1) as string);
   }
 
-  /** An item does not stand for the finding that has its operations and data. */
+  /** Whether `only` names this review item. If `only` names a finding about data, an item about the same data does not match. */
   #isAskedItem(item: ReviewItem): boolean {
     return (this.#asksForItem || !this.#namesData) && withAliases(item).some((each) => beginsWith(each, this.#named.name));
   }
 
-  /** Whether the item may be what is left of the finding. */
+  /** Whether the review item may be the `only` finding after a partial fix. */
   #isRemnant(item: ReviewItem): boolean {
     const { name } = this.#named;
     const isRelated = withAliases(item).some((each) => beginsWith(each, name) || beginsWith(name, each));
@@ -123,7 +123,7 @@ export class FixCheck {
     const steps = this.#survey.profilesOf(operations).flatMap(({ paths }) => paths.flat());
     const reads = steps.filter((step) => isRead(step) && step.reads.map(placeOfData).some(isNamed));
     const missed = reads.find(({ signature }) => this.#holds.get(signature) === false);
-    return missed === undefined ? null : `no call could be held at ${mention(missed)}`;
+    return missed === undefined ? null : `no call could be paused at ${mention(missed)}`;
   }
 
   /** A finding may also be named after an excuse, or after the operation whose answer is wrong. */

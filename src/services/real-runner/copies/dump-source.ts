@@ -9,7 +9,7 @@ import { fileError } from '../../../base/node/input-file.ts';
 import { MOST_SQL_BYTES, utf16Of } from '../../definition/index.ts';
 import { ARCHIVE_MAGIC, decodeArchive, encodeArchiveBlock, encodeArchiveHead } from './mongodb-archive.ts';
 import { splitMysqlDump, splitPostgresDump } from './portable-sql.ts';
-import { comparePostgresVersion, findPostgresTool, WITHOUT_MACHINE } from './postgres-dump.ts';
+import { comparePostgresVersion, findPostgresTool, PORTABLE_DUMP_FLAGS } from './postgres-dump.ts';
 import type { CopySource, Dumped, DumpTarget } from './source.ts';
 
 const GZIP_MAGIC = Buffer.of(0x1f, 0x8b);
@@ -27,7 +27,7 @@ const TOO_LARGE = `it exceeds ${MOST_SQL_BYTES >> 20} MB; leave out the rows of 
 
 const beginsWith = (bytes: Buffer, magic: Buffer): boolean => bytes.subarray(0, magic.length).equals(magic);
 
-/** One character for each byte of UTF-8. Redirection on Windows writes CRLF, and in PowerShell UTF-16. */
+/** Returns one character for each UTF-8 byte. Converts CRLF and UTF-16, which output redirection on Windows and in PowerShell writes. */
 function textOf(bytes: Buffer): string {
   const encoding = utf16Of(bytes);
   const text = (encoding === null ? bytes : Buffer.from(new TextDecoder(encoding).decode(bytes))).toString('latin1');
@@ -43,7 +43,7 @@ function describePostgres(head: string, sql: string): Dumped {
 /** `archive` is a folder, or the content of a file. */
 function sqlOfArchive(archive: string | Buffer): Buffer {
   const [paths, input] = typeof archive === 'string' ? [[resolve(archive)], ''] : [[], archive];
-  const args = [...WITHOUT_MACHINE, '--create', '--file=-', ...paths];
+  const args = [...PORTABLE_DUMP_FLAGS, '--create', '--file=-', ...paths];
   const { error, status, stdout, stderr } = spawnSync(findPostgresTool('pg_restore'), args, { input, maxBuffer: MOST_SQL_BYTES });
   if (status === 0) return stdout;
   throw new Error(Object(error).code === 'ENOBUFS' ? TOO_LARGE : String(stderr ?? error).trim());

@@ -1,6 +1,6 @@
 /**
  * Removes from a dump what belongs to its original server, so that it loads into an empty database of any name.
- * Texts have one character for each byte. A dump of a single database keeps its line numbers.
+ * Strings are latin1, with one character for each byte. A dump of a single database keeps its line numbers.
  */
 import { groupBy } from '../../../base/core/index.ts';
 import { POSTGRES_DATA } from '../../definition/index.ts';
@@ -12,22 +12,22 @@ export interface DatabaseSql {
   readonly sql: string;
 }
 
-/** What `pg_dump --clean` puts before the first object. It fails in an empty database. */
+/** The statements that `pg_dump --clean` puts before the first object. They fail in an empty database. */
 const CLEANING =
   /(?<=^SET row_security = off;\n\n)((DROP|ALTER|SELECT pg_catalog\.lo_unlink|-- \*not\*).*\n|CREATE OR REPLACE VIEW [^;]*;\n)+/gm;
 const SETTING = /^ALTER (?:ROLE (".*?"|\S+) )?(?:(?:IN )?DATABASE (?:".*?"|\S+) )?(SET "?([\w.]+).*);$/gm;
-const OF_POSTGRES_SERVER =
+const POSTGRES_SERVER_STATEMENT =
   /^((CREATE|DROP|ALTER|COMMENT ON|(GRANT|REVOKE) [A-Z,]+ ON) (DATABASE|SUBSCRIPTION)|SECURITY LABEL|SET default_tablespace) ([^;']|'[^']*')*;$|^\\((connect|restrict|unrestrict) .*|encoding SQL_ASCII)$/gm;
 const CONNECTION = /^\\connect (?:-\S+ "dbname=)?["']?(.+?)["']*$/m;
 /** The loading user stands in for `postgres`, which therefore keeps its rights. */
 const ROLE_STATEMENT = /^(CREATE ROLE|ALTER ROLE (?!"?postgres"? )(".*?"|\S+) WITH|GRANT (".*?"|\S+) TO) .*;$/gm;
-const OF_MYSQL_SERVER =
+const MYSQL_SERVER_STATEMENT =
   /^(SET (@@GLOBAL\.|GLOBAL )GTID_\w+ ?=[^;]*|(CHANGE (MASTER|REPLICATION SOURCE) TO|(\/\*!40000 )?DROP DATABASE) .*|(STOP|START) (SLAVE|REPLICA));$/gim;
-/** The original has these tables and rows, whatever a check says now. `--compact` leaves the first setting out. */
+/** Turns checks off, since the original server already accepted these tables and rows. `--compact` dumps omit the first setting. */
 const WITHOUT_CHECKS = 'SET foreign_key_checks = 0 /*M! , innodb_strict_mode = 0, check_constraint_checks = 0 */;';
 const MYSQL_SYSTEM_DATABASE = /^(mysql|sys|(information|performance)_schema)$/;
 
-/** Puts each string, body of a function and COPY on one line, so that no pattern finds a statement in it. PostgreSQL's texts have no NUL. */
+/** Puts each string, function body and COPY on one line, so no pattern matches inside. Escapes with NUL, which PostgreSQL text lacks. */
 const foldData = (sql: string): string => sql.replace(POSTGRES_DATA, (part) => part.replaceAll('\n', '\0n').replaceAll('\r', '\0r'));
 const unfoldData = (sql: string): string => sql.replaceAll('\0n', '\n').replaceAll('\0r', '\r');
 const blank = (text: string): string => unfoldData(text).replace(/[^\n]/g, '');
@@ -53,7 +53,7 @@ const withoutPostgresServer = (statements: string): string =>
     .replace(CLEANING, blank)
     .replace(/^CREATE SCHEMA (?="?public"?;$)/m, '$&IF NOT EXISTS ')
     .replace(SETTING, toPortableSetting)
-    .replace(OF_POSTGRES_SERVER, blank);
+    .replace(POSTGRES_SERVER_STATEMENT, blank);
 
 /** The output of pg_dumpall has a part for each database that has tables. Each gets all roles, without their passwords. */
 export function splitPostgresDump(dump: string): readonly DatabaseSql[] {
@@ -67,9 +67,9 @@ export function splitPostgresDump(dump: string): readonly DatabaseSql[] {
   return withTables.map(([name, own]) => ({ name, sql: toPortable([...ofServer, ...own]) }));
 }
 
-/** A view may use another database, so several databases stay in one text. The largest has that text, and the others have none. */
+/** A view may use another database, so all databases load as one script. The largest database gets the script, the others empty SQL. */
 export function splitMysqlDump(dump: string): readonly DatabaseSql[] {
-  const [head = '', ...all] = dump.replace(OF_MYSQL_SERVER, blank).split(/^(?=CREATE DATABASE .*`.*;$|USE `.*`;$)/m);
+  const [head = '', ...all] = dump.replace(MYSQL_SERVER_STATEMENT, blank).split(/^(?=CREATE DATABASE .*`.*;$|USE `.*`;$)/m);
   const nameOf = (section: string): string => /`(.+?)`/.exec(section)?.[1] ?? '';
   const sections = all.filter((section) => !MYSQL_SYSTEM_DATABASE.test(nameOf(section)));
   const names = [...new Set(sections.toSorted((a, b) => b.length - a.length).map(nameOf))];

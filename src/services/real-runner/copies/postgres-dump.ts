@@ -22,7 +22,7 @@ import {
 /** They name files or locales of the original's machine, or belong to the login that makes the copy. */
 export const NOT_COPIED = /^(lc_.*|.*tablespaces?|.*librar.*|session_authorization|client_encoding|(default_)?transaction_read_only)$/;
 
-export const WITHOUT_MACHINE = ['--no-subscriptions', '--no-publications', '--no-tablespaces', '--no-security-labels'];
+export const PORTABLE_DUMP_FLAGS = ['--no-subscriptions', '--no-publications', '--no-tablespaces', '--no-security-labels'];
 
 /** From the weakest to the strongest. `role` is null for what every login gets. */
 const SETTINGS = `SELECT role, name, value FROM (
@@ -132,7 +132,7 @@ export function dumpPostgres(config: ClientConfig, tlsVariables: Variables, targ
       `--lock-wait-timeout=${LOCK_LIMIT_SECONDS}s`,
       ...(keepsRights ? [] : ['--no-owner', '--no-acl']),
     ];
-    await runPgDump([...WITHOUT_MACHINE, ...args], { ...login, ...tlsVariables, PGOPTIONS: readOnly }, target);
+    await runPgDump([...PORTABLE_DUMP_FLAGS, ...args], { ...login, ...tlsVariables, PGOPTIONS: readOnly }, target);
     for (const setting of settings) if (keepsRights || setting.name !== 'role') target.write(statementsOf(client, setting));
     return { extensions, notes, settings: isolation === 'read committed' ? {} : { default_transaction_isolation: isolation } };
   });

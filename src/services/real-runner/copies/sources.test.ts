@@ -27,7 +27,7 @@ it('a URL names its server and its database, whatever its password is', () => {
   fc.assert(property, { seed: 1 });
 });
 
-it('of several hosts in the parameters of a URL, the first counts', () => {
+it('the first host is used if the parameters of a URL list several', () => {
   expect(sourceOfUrl('postgres:///shop?host=first,second&port=1,2').place).toEqual({ host: 'first', port: 1 });
 });
 

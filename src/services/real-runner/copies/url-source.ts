@@ -20,7 +20,7 @@ interface UrlParts {
 
 type Access = Pick<CopySource, 'place' | 'dump'>;
 
-/** What follows the login: a host, its port, the database and parameters. Of several hosts, the first counts. */
+/** What follows the login: a host, its port, the database and parameters. If there are several hosts, the first is used. */
 const LOCATION = /^(\[[^\]@]*\]|[^:/?,@&=]*)(?::(\d{1,5}))?(?:,[^/?@]*)?\/([^?@]+)(?:\?([^@]*|[\w.&-]+=.*))?$/s;
 const USUAL_FORM = 'must have the form postgres://USER:PASSWORD@HOST:PORT/DATABASE, or begin with mysql:// or mongodb://';
 
@@ -85,7 +85,7 @@ function mongodbAccess({ host, port, user, password, name, parameters }: UrlPart
 
 /**
  * Splits what follows the scheme. A password may hold any character, and so may a parameter, so each `@` may end the login.
- * If several do, a guess could send the password to a host that is a part of it. Throws LC_USAGE.
+ * Rejects a URL with several valid splits, because a guess could use part of the password as the host. Throws LC_USAGE.
  */
 function splitAtLogin(text: string): { readonly login: string; readonly location: readonly string[] } {
   const [reading, other] = [-1, ...Array.from(text.matchAll(/@/g), ({ index }) => index)].flatMap((at) => {

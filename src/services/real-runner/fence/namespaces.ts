@@ -74,7 +74,7 @@ export const enterNewNamespaces = (): readonly string[] => [
   'sh',
 ];
 
-/** The words that run a command in `cwd` as a user without any network. They may follow `enterMountNamespace`, which makes each user root. */
+/** The `unshare` prefix that runs a command in `cwd` as `uid`, with no network. It drops the root id that `enterMountNamespace` gives. */
 export function withoutNetwork(cwd: string, uid = process.geteuid?.(), gid = process.getegid?.()): readonly string[] {
   const user = usesUserNamespace() ? ['--user', `--map-user=${uid}`, `--map-group=${gid}`] : [`--setgid=${gid}`, `--setuid=${uid}`];
   return [toolPath('unshare'), '--net', ...user, `--wd=${cwd}`, '--'];

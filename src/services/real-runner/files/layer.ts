@@ -16,7 +16,7 @@ import { within } from '../../../base/node/timeout.ts';
 import { usesUserNamespace } from '../fence/namespaces.ts';
 import type { MountNamespace } from './mount-namespace.ts';
 import { isBelow, isWithin, mountsDirectlyBelow, parseMountTable } from './mount-table.ts';
-import { adoptOwner, entryAt, hasAccess, isChannel, OwnedCopies } from './owned-copies.ts';
+import { adoptOwner, entryAt, hasAccess, isPipeOrSocket, OwnedCopies } from './owned-copies.ts';
 import { copyUnmappedEntries, PACKAGE_FOLDERS } from './unmapped-owners.ts';
 
 /** These hold no files of the user, except in /dev/shm. */
@@ -51,7 +51,7 @@ export interface LayerPlan {
   readonly sqliteFiles?: readonly string[] | undefined;
   /** The only folder in which writes are real: Lightcone's own, with its logs and sockets. */
   readonly sharedFolder: string;
-  /** Unix sockets to cover where they lie outside the overlays. */
+  /** Unix sockets to mask with /dev/null if no overlay covers them. */
   readonly hiddenSockets?: readonly string[];
 }
 
@@ -189,7 +189,7 @@ export class Layer {
 
   async #addReadOnly(path: string, source = path): Promise<void> {
     // A read-only mount does not prevent writes into a socket or a pipe.
-    if (isChannel(entryAt(source))) return;
+    if (isPipeOrSocket(entryAt(source))) return;
     // An entry that has just been removed stays out of the view.
     if ((await this.#namespace.tryMount('--bind', source, this.#viewOf(path))) !== null) return;
     await this.#namespace.mount('-o', 'remount,bind,ro', this.#viewOf(path));

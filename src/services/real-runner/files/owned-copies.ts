@@ -34,7 +34,7 @@ const PAGE_BYTES = 4096;
 
 export const entryAt = (path: string): Stats | undefined => attempt(() => lstatSync(path, { throwIfNoEntry: false }));
 export const hasAccess = (path: string, mode: number): boolean => attempt(() => accessSync(path, mode) ?? true) === true;
-export const isChannel = (stats: Stats | undefined): boolean => stats !== undefined && (stats.isFIFO() || stats.isSocket());
+export const isPipeOrSocket = (stats: Stats | undefined): boolean => stats !== undefined && (stats.isFIFO() || stats.isSocket());
 
 /** Outside a user namespace a copy keeps the owner of its original, because a service may give up root. */
 export function adoptOwner(copy: string, { uid, gid }: Stats): void {
@@ -72,18 +72,18 @@ export class OwnedCopies {
     this.#folders.add(path);
   }
 
-  /** The copy of a socket or a pipe leads nowhere. Returns false if the entry is a folder, a device, unreadable or too large. */
+  /** A copied socket or pipe is not linked to the original. Returns false for a folder, a device, or an unreadable or oversized file. */
   addFile(path: string, stats: Stats, budget: 'project' | 'other' = this.#isOfProject(path) ? 'project' : 'other'): boolean {
     const copy = this.#root + path;
     if (this.#files.has(path)) return true;
     const fits = stats.size <= this.#freeBytes[budget] && (budget === 'project' || stats.size <= LARGEST_OTHER_FILE);
-    if (!stats.isSymbolicLink() && !isChannel(stats) && !(stats.isFile() && fits && hasAccess(path, constants.R_OK))) return false;
+    if (!stats.isSymbolicLink() && !isPipeOrSocket(stats) && !(stats.isFile() && fits && hasAccess(path, constants.R_OK))) return false;
     this.addFolder(dirname(path));
     this.#freeBytes[budget] -= stats.size;
     attempt(() => {
       if (stats.isSymbolicLink()) symlinkSync(readlinkSync(path), copy);
       // Node.js has no mknod.
-      else if (isChannel(stats)) execFileSync('cp', ['-R', path, copy], { stdio: 'ignore' });
+      else if (isPipeOrSocket(stats)) execFileSync('cp', ['-R', path, copy], { stdio: 'ignore' });
       else copyFileSync(path, copy);
       lutimesSync(copy, stats.atimeMs / 1000, stats.mtimeMs / 1000);
       adoptOwner(copy, stats);

@@ -82,7 +82,7 @@ export class Snapshots {
   readonly #tracker: ChangeTracker;
   readonly #store: string;
   readonly #saved = new Map<SnapshotName, Snapshot>();
-  /** For each snapshot, the sizes of the large logs, of which it has no copies. */
+  /** For each snapshot, the sizes of the large logs, which are not copied. */
   readonly #logSizes = new WeakMap<Snapshot, ReadonlyMap<string, number>>();
   readonly #copied = new Set<FileState>();
   #copyCount = 0;
@@ -113,7 +113,7 @@ export class Snapshots {
 
   #measureLargeLogs(): ReadonlyMap<string, number> {
     const { ignored, hashed } = this.#tracker;
-    // The write-ahead logs of LevelDB and RocksDB have a number for a name. A process would crash on the missing end of a mapped file.
+    // Skips LevelDB's and RocksDB's write-ahead logs (such as 000003.log), and memory-mapped files, whose truncation crashes a process.
     const logs = [...ignored].filter((path) => isLog(path) && !/\/\d+\.log$/.test(path) && !hashed.has(path));
     return new Map(logs.map((path) => [path, attempt(() => statSync(bytesOf(path)).size) ?? 0]));
   }

@@ -7,7 +7,7 @@ import { constants, realpathSync, type Stats } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { attempt } from '../../../base/node/attempt.ts';
 import { namesIn } from '../../../base/node/optional-files.ts';
-import { entryAt, hasAccess, isChannel, type OwnedCopies } from './owned-copies.ts';
+import { entryAt, hasAccess, isPipeOrSocket, type OwnedCopies } from './owned-copies.ts';
 
 interface SearchLimits {
   readonly entries: number;
@@ -38,7 +38,7 @@ function search(copies: OwnedCopies, root: string, limits: SearchLimits, isExclu
   const further: string[] = [];
   for (const { path, unmappedFolder, canBeRenamed } of visits) {
     const stats = isExcluded(path) ? undefined : entryAt(path);
-    if (stats === undefined || isChannel(stats)) continue;
+    if (stats === undefined || isPipeOrSocket(stats)) continue;
     const canBeWritten = !stats.isSymbolicLink() && isWritable(path, stats);
     const nearest = stats.isDirectory() && isUnmapped(stats) ? path : unmappedFolder;
     if (canBeWritten) copies.addFolder(nearest);

@@ -10,7 +10,7 @@ import type { Order, Report } from './messages.ts';
 async function nextReport(thread: Thread<Order, Report>): Promise<Report> {
   const report = await thread.receive().catch((error: NodeJS.ErrnoException) => {
     if (error.code !== 'ERR_WORKER_OUT_OF_MEMORY') throw error;
-    throw new LightconeError('LC_ENVIRONMENT', 'the heap of a worker is full: raise it with NODE_OPTIONS=--max-old-space-size=16000');
+    throw new LightconeError('LC_ENVIRONMENT', 'a worker ran out of heap: raise the limit with NODE_OPTIONS=--max-old-space-size=16000');
   });
   if (report === null) throw new LightconeError('LC_ENVIRONMENT', 'the thread of a worker has ended early: run with --parallel 1');
   return report;

@@ -109,7 +109,7 @@ export class Deployment {
     return instances.reduce((sum, { machine }) => sum + (machine.view?.countOfTcp(name) ?? 0), 0);
   }
 
-  /** Ends the search with LC_ENVIRONMENT, which it also throws, if the disk or the memory has run out. No result can be trusted then. */
+  /** Ends the search and throws LC_ENVIRONMENT if disk space or memory has run out, because no result can be trusted then. */
   readonly checkResources = (): void => {
     const layers = this.#instances.map(({ dataFolder }) => this.files.root + dataFolder);
     const error = this.#keeper && this.#resources.findError([dirname(this.#keeper.folder), ...layers], this.everyInstance);

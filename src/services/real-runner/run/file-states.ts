@@ -77,7 +77,7 @@ export class FileStates {
   async restore(name: SnapshotName): Promise<boolean> {
     const { files, everyInstance, instances, client, sqlite } = this.#deployment;
     const running = everyInstance.filter(({ isUp }) => isUp);
-    // What the user's own command prints is still needed.
+    // The output of the user's own command is still needed, so it is not truncated.
     for (const instance of everyInstance) if (instance !== client) instance.output.limitSize();
     const idleFolders =
       running.length === 0 ? ['/'] : everyInstance.flatMap(({ isUp, dataFolder }) => (isUp ? [] : toBytePath(dataFolder)));

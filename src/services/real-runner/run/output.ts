@@ -60,7 +60,7 @@ export class Output {
     }
   }
 
-  /** Empties a large file. Its writers append, so they go on at its start. */
+  /** Empties the file if it is too large. Its writers use append mode, so they continue at the start. */
   limitSize(): void {
     if (statSync(this.path).size <= MOST_KEPT_BYTES) return;
     truncateSync(this.path);

@@ -12,7 +12,7 @@ const NO_SPACE = /no space left on device/i;
 const OOM_KILLS = /^oom_kill (\d+)$/m;
 const MEMORY_ADVICE = 'provide more memory, or use fewer workers (--parallel) or `nodes`';
 
-/** The kills in this process's cgroup (version 2 or 1), or else on the whole machine. */
+/** Counts the out-of-memory kills in this process's cgroup (version 2 or 1), or else on the whole machine. */
 function countOomKills(): number {
   const groups = readText('/proc/self/cgroup') ?? '';
   const counters = [
@@ -36,7 +36,7 @@ export class ResourceWatch {
   readonly #earlierKills = countOomKills();
   #cause: string | null = null;
 
-  /** Once it has returned an error it always does, because a failed write may have left damage. `folders` begins with the temporary folder. */
+  /** Keeps returning the first error, because a failed write may have left damage. `folders[0]` is the temporary folder. */
   findError(folders: readonly string[], instances: readonly { readonly output: Output }[]): LightconeError | null {
     const freeBytes = Math.min(...folders.map(freeBytesAt));
     // A service may have removed the file that it could not finish.

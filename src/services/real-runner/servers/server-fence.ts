@@ -1,7 +1,7 @@
 /**
  * Isolates the temporary servers of a session. Each has no network, and all share a copy-on-write layer in which only the keeper's
  * folder is real. A socket or a named pipe below an overlay has no connection to its original, so no server feature needs its own rule.
- * The layer is not that of the services, whose files are put back between experiments: that would corrupt a running server's tablespace.
+ * The services have a separate layer, because restoring their files between experiments would corrupt a running server's tablespace.
  */
 import { execFileSync } from 'node:child_process';
 import { mkdirSync } from 'node:fs';
@@ -33,11 +33,11 @@ export class ServerFence {
     await new Layer(this.#namespace, { folder, projectFolders, usualFolders: [], sharedFolder, hiddenSockets }).build();
   }
 
-  /** The words before a server's command, which also give up root. None if the system forbids namespaces. `cwd` is the server's folder. */
+  /** The command prefix that isolates a server and drops root. Empty if the system forbids namespaces. `cwd` is the server's folder. */
   async prefixFor(cwd: string): Promise<readonly string[]> {
     await this.#opened;
     if (whyNoFence() !== null) return [];
-    // Root in a user namespace cannot change to another user. It only takes that user's number, and so has to own the files.
+    // Root in a user namespace cannot change to another user. It is only mapped to that user's id, so root has to own the files.
     if (isRoot() && usesUserNamespace()) execFileSync('chown', ['-R', `0:${process.getegid?.()}`, cwd]);
     return [...(this.#namespace?.entrance ?? []), ...(isRoot() ? withoutNetwork(cwd, NOBODY, NOBODY) : withoutNetwork(cwd))];
   }

@@ -95,7 +95,7 @@ export interface KeptOptions {
 export interface Keeper {
   /** A temporary folder with a short path, which other users can enter but not list. It is removed last. */
   readonly folder: string;
-  /** Isolates the servers that are started through this keeper. Absent for those that stand for a user's server in a test. */
+  /** Isolates the servers that are started through this keeper. Absent when a test starts a stand-in for a user's server. */
   readonly serverFence?: { prefixFor(cwd: string): Promise<readonly string[]> };
   spawn(command: Command, options: KeptOptions): KeptProcess;
   /** The command is run at the end, unless the returned function has been called. Secrets belong in `env`, not in arguments. */

@@ -37,7 +37,7 @@ it('a cookie, header or secret field is unexplained unless an answer or a variab
   ]);
 });
 
-it('a header with the version of an API is no credential, unless its value looks like a key', () => {
+it('an API version header is not a credential, unless its value looks like a key', () => {
   const headers = { 'x-api-version': '2024-06-20', 'shop-version': '2024-02-15-preview', 'x-door-version': '7Hq2Zr9Tb4Xw8Lc1' };
   const addition = prepareAddition([], [entryOf(requestOf('POST /buy', {}, headers))], new Map());
   expect([...addition.credentials.keys()]).toEqual(['header x-door-version']);

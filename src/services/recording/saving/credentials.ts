@@ -27,7 +27,7 @@ export type Credentials = ReadonlyMap<string, ReadonlySet<string>>;
 /** Returns the new value, or null to leave the cookie or header out. */
 type Change = (label: string, value: string) => string | null;
 
-const isOfProtocol = ([name, value]: Header): boolean => PROTOCOL_HEADER.test(name) || VERSION_HEADER.test(`${name}: ${value}`);
+const isProtocolHeader = ([name, value]: Header): boolean => PROTOCOL_HEADER.test(name) || VERSION_HEADER.test(`${name}: ${value}`);
 
 const changePairs = (kind: string, pairs: readonly Header[], change: Change): Header[] =>
   pairs.flatMap(([name, value]): Header[] => {
@@ -137,7 +137,7 @@ export function findUnexplained(
     // Of a request that is not replayed, no header but the renewed cookies is saved.
     if (planned !== undefined) {
       for (const [name, value] of request.headers)
-        if (!isOfProtocol([name, value]) && (isSecretName(name) || !ownKeys.has(value))) consider('header', [name, value]);
+        if (!isProtocolHeader([name, value]) && (isSecretName(name) || !ownKeys.has(value))) consider('header', [name, value]);
       for (const [label, secret] of findSecretFields(request)) if (!isExplained(secret)) fields.add(label);
     }
     const sent = cookiesOf(request);

@@ -149,7 +149,7 @@ describe('the same statements on two lines', () => {
   });
 });
 
-it('a check that only changes its filter is not gone', async () => {
+it('a finding is not reported as gone if only the filter of its read has changed', async () => {
   const handler = `if ((await db.query("SELECT 1 FROM sites WHERE name = 'a'")).rowCount === 0)
     await db.query("INSERT INTO sites (name) VALUES ('a')");`;
   const { gone, gaps } = await compare(handler, {}, { only: 'race:pay+pay:sites:rows:read-by-slug' });
@@ -173,7 +173,7 @@ describe('an orphan that both a check and a deletion can cause', () => {
     expect(list.sorted).toMatchObject([{ aliases: expect.arrayContaining([ofCheck]) }]);
   });
 
-  it('is not gone under another hash of the deletion if only the check is accepted', async () => {
+  it('is not reported as gone if `only` names the deletion with an outdated hash and the check is accepted', async () => {
     const { gone, gaps } = await compare(handler, { operations, accept: { [ofCheck]: 'known' } }, { only: `${ofDeletion}:0000` });
     expect([gone, gaps]).toEqual([undefined, [expect.stringContaining('same harm with a similar read')]]);
   });
