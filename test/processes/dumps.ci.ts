@@ -63,7 +63,9 @@ const POSTGRES_DATA = `CREATE ROLE staff; CREATE ROLE "night staff" ROLE plain; 
   COMMENT ON DATABASE "my-shop" IS 'two;\nlines'; SET ROLE plain;
   CREATE TABLE notes (title text PRIMARY KEY, size int) TABLESPACE fast; GRANT SELECT ON notes TO staff;
   INSERT INTO notes VALUES ('${NOTES.map((note) => note.replaceAll("'", "''")).join("'), ('")}'); CREATE VIEW sizes AS SELECT title, size FROM notes GROUP BY title;
-  CREATE TABLE "a;b" AS SELECT '\\connect blog' AS line; SELECT lo_from_bytea(4711, 'large'); RESET ROLE; ALTER DATABASE "my-shop" SET default_tablespace = fast`;
+  CREATE TABLE "a;b" AS SELECT '\\connect blog' AS line; SELECT lo_from_bytea(4711, 'large'); RESET ROLE; ALTER DATABASE "my-shop" SET default_tablespace = fast;
+  CREATE FUNCTION refuse() RETURNS event_trigger LANGUAGE plpgsql AS 'BEGIN RAISE ''frozen''; END';
+  CREATE EVENT TRIGGER frozen ON ddl_command_start WHEN TAG IN ('DROP EXTENSION') EXECUTE FUNCTION refuse()`;
 
 describe.skipIf(whyNoFence() !== null)('a dump of PostgreSQL (needs the fence)', { timeout: 120_000 }, () => {
   let postgres: UsersPostgres;

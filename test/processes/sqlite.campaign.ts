@@ -18,7 +18,7 @@ it.for(['', WAL])('a deferred transaction finds the database locked, although th
 
 it('a write beside an open cursor finds the database locked', async () => {
   const service = python("rows = db.execute('SELECT * FROM stock')", "sql('UPDATE stock SET amount = amount - 1')");
-  expect(summaryOf(await searchOn(service, WAL))).toEqual(['error:buy+buy, locked database, close-cursor not-tried']);
+  expect(summaryOf(await searchOn(service, WAL))).toEqual(['error:buy+buy:locked-database, locked database, close-cursor not-tried']);
 });
 
 it('a unique index is tried against a duplicate', async () => {
@@ -57,7 +57,7 @@ it('a transaction that awaits on a shared connection is named as the cause', asy
   const service = node(
     "try { db.exec('BEGIN'); } catch { return response.writeHead(500).end(); } await new Promise((resolve) => setTimeout(resolve, 20)); db.exec('COMMIT')",
   );
-  expect(summaryOf(await searchOn(service))).toEqual(['error:buy+buy, shared connection, request-state not-tried']);
+  expect(summaryOf(await searchOn(service))).toEqual(['error:buy+buy:server-error:other, shared connection, request-state not-tried']);
 });
 
 it.for(['off', 'on'])('a server that takes one request at a time gives no pass (transaction %s)', async (transaction) => {
@@ -98,7 +98,7 @@ it('a shared cache is named as the reason for a locked table, and BEGIN IMMEDIAT
 it('BEGIN IMMEDIATE works beside a write in autocommit, such as that of a session', async () => {
   const service = python("sql('BEGIN')", READ, WRITE, "sql('COMMIT')", "sql('UPDATE visits SET n = n + 1')");
   const result = await searchOn(service, 'CREATE TABLE visits (n); INSERT INTO visits VALUES (0)', { remedies: true });
-  expect(summaryOf(result)).toEqual(['error:buy+buy, locked database, immediate-transaction works']);
+  expect(summaryOf(result)).toEqual(['error:buy+buy:locked-database, locked database, immediate-transaction works']);
 });
 
 it('a lost update of user_version is found', async () => {

@@ -317,7 +317,9 @@ describe.skipIf(whyNoFence() !== null)('an ordinary recording', { timeout: 300_0
       client: "await send('/edit', {});",
     });
     const statements = [{ text: 'DELETE FROM results' }, { text: 'SELECT id FROM results' }];
-    expect((await searchUse(false)).findings).toMatchObject([{ name: 'error:edit+edit', cause: { kind: 'futile wait', statements } }]);
+    expect((await searchUse(false)).findings).toMatchObject([
+      { name: 'error:edit+edit:server-error:other', cause: { kind: 'futile wait', statements } },
+    ]);
     expect((await searchUse(true)).findings).toEqual([]);
   });
 

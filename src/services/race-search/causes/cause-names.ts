@@ -12,6 +12,7 @@ import { hash } from 'node:crypto';
 import { groupBy } from '../../../base/core/index.ts';
 import { columnKey, intersects, nameOfFact, overlapInTable, sharedColumns, type Use, usesOf } from '../../dependencies/index.ts';
 import { deadlockIn } from '../deadlocks.ts';
+import { leadingFact } from '../effects/difference.ts';
 import { nameOf, placeInName, placeOf, withoutFocus } from '../finding.ts';
 import { lockFailureIn } from '../locked-database.ts';
 import { differingFacts } from '../remedies/diagnosis.ts';
@@ -71,7 +72,10 @@ export function namesOf(conflict: Conflict): readonly [string, string, string, s
 /** The names that release 46d25837 used, before cycles were analyzed. Empty if they equal the current names. */
 export function releasedNamesOf(conflict: Conflict): readonly string[] {
   const objection = withoutFocus(conflict.objection);
-  return nameOf(objection) === nameOf(conflict.objection) ? [] : namesOf({ ...conflict, objection }).slice(0, 2);
+  // Release b0ce01f2 did not tell the fields of a Redis hash apart.
+  const isOfKey = objection.kind === 'effects' && leadingFact(objection.difference).store === 'redis';
+  const ofKey = isOfKey ? [`${nameOf(conflict.objection)}:${ROWS}`] : [];
+  return [...ofKey, ...(nameOf(objection) === nameOf(conflict.objection) ? [] : namesOf({ ...conflict, objection }).slice(0, 2))];
 }
 
 /** The other reads of the run that a call can make stale, and that come before a write of the damaged data. */
@@ -95,7 +99,8 @@ function otherReadsOf(survey: Survey, { objection, cycle }: Conflict): readonly 
     uses.some(
       (use) => use.call === call && use.index > index && (damaged.length === 0 || intersects(use.step.writes, damaged.map(nameOfFact))),
     );
-  const own = cycle === undefined ? [] : [cycle.opening.from, cycle.closing.from, cycle.closing.to];
+  // The rival's read is part of this cause. In the same operation, a read on another line can also go stale by itself.
+  const own = cycle === undefined ? [] : [cycle.opening.from, cycle.closing.to, ...(isOneOperation ? [] : [cycle.closing.from])];
   const isOwn = ({ step }: Use): boolean =>
     own.some((use) => statementOf(use.step) === statementOf(step) && areOnSameLine(use.step, step) !== false);
   return uses.filter((use) => use.access.action === 'read' && !use.isAssumed && !isOwn(use) && mayGoStale(use) && precedesDamage(use));
@@ -114,17 +119,22 @@ export function unambiguousNamesOf(survey: Survey, conflict: Conflict): readonly
   return namesOf(conflict).slice([withSamePlace, withSameHarm, withSameFilter].filter(({ length }) => length > 0).length);
 }
 
-/** Whether the conflict may be finding `name` after a code change: it does the same harm, and its stale read is in the same table. */
-export function resembles(conflict: Conflict, name: string): boolean {
+/**
+ * Non-empty if the conflict may be finding `name` after a code change: it does the same harm, and its stale read is in the same table.
+ * Returns the conflict's name with that harm.
+ */
+export function resemblingNamesOf(conflict: Conflict, name: string): readonly string[] {
+  const broadName = nameOf(conflict.objection);
+  if (!name.startsWith(`${broadName}:`)) return [];
+  // Release b0ce01f2 numbered the causes that had the same harm.
+  const [askedHarm, read] = name.slice(broadName.length + 1).split(/(?:-\d+)?(?::|$)/);
   // A fix may change the filter, turn the read into a write, or hide it in a routine.
   const tableIn = (cause: string): string => cause.replace(/-by-.*/, '').replace(/^\w+/, '');
   const own = describeCause(conflict);
-  return harmsOf(conflict).some((harm) => {
-    const prefix = `${nameOf(conflict.objection)}:${harm}`;
-    if (!name.startsWith(prefix)) return false;
-    // Release b0ce01f2 numbered the causes that had the same harm.
-    if (/^(-\d+)?$/.test(name.slice(prefix.length))) return true;
-    const [extra, read = ''] = name.slice(prefix.length).split(':');
-    return extra === '' && (tableIn(own) === tableIn(read) || own === 'other');
-  });
+  if (read && tableIn(own) !== tableIn(read) && own !== 'other') return [];
+  // With another form of the write, a wrong column may become a second success with the same rows.
+  const harms = harmsOf(conflict).filter(
+    (harm, i) => harm.replace(/-\d+$/, '') === askedHarm || (i === 0 && [harm, askedHarm].includes(ROWS)),
+  );
+  return harms.map((harm) => `${broadName}:${harm}`);
 }

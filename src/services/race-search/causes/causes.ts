@@ -12,7 +12,7 @@ import { harmOf } from '../harm/harm.ts';
 import type { Advice } from '../remedies/advice.ts';
 import { blamedStepsOf } from '../remedies/cause-words.ts';
 import type { Survey } from '../survey/survey.ts';
-import { namesOf, releasedNamesOf, resembles, unambiguousNamesOf } from './cause-names.ts';
+import { namesOf, releasedNamesOf, resemblingNamesOf, unambiguousNamesOf } from './cause-names.ts';
 import type { Conflict } from './conflicts.ts';
 import { findingOf } from './finding-of.ts';
 import { areEqual, explains, haveSameRead, isOfAnswers } from './same-cause.ts';
@@ -34,8 +34,8 @@ interface Cause {
   readonly cycles: Suspect[];
   readonly damage: Set<string>;
   isOnlyInLog: boolean;
-  /** True if a conflict of this cause may be the `only` finding after a code change. */
-  resemblesAsked: boolean;
+  /** Its names with the harm of the `only` finding, if it may be that finding after a code change. */
+  readonly resemblingNames: string[];
   /** Maps each other broad name of this cause to its headline. */
   readonly related: Map<string, string>;
 }
@@ -72,11 +72,11 @@ export class Causes {
       const releasedName = this.#releasedNameOf(cause);
       return {
         ...finding,
-        aliases: [...names].filter((name) => name !== finding.name),
+        aliases: [...names].filter((name) => name !== finding.name && !this.#wasOfOtherCause(name, cause)),
         ...(exactName !== finding.name && { exactName }),
         ...(releasedName !== finding.name && { releasedName }),
         ...(cause.isOnlyInLog && { isOnlyInLog: true }),
-        ...(cause.resemblesAsked && { resemblesAsked: true }),
+        ...(this.#resemblesAsked(cause) && { resemblesAsked: true }),
         details: [...finding.details, ...lines],
         namesOfOtherPairs: [...cause.namesOfOtherPairs.values()].filter((name) => !this.#survey.knowledge.isAccepted(name)),
         evidence: { ...finding.evidence, blamed: blamedStepsOf(advice.diagnosis) },
@@ -85,6 +85,19 @@ export class Causes {
         causeId: `cause ${index}`,
       };
     });
+  }
+
+  /** A cause that is accepted for the same harm is known to differ from the `only` finding. Accepting other harm does not show that. */
+  #resemblesAsked({ resemblingNames, names }: Cause): boolean {
+    const { isAccepted } = this.#survey.knowledge;
+    const accepted = isAccepted(this.#only) ? [] : [...names].filter(isAccepted);
+    return resemblingNames.some((name) => !accepted.some((each) => `${each}:`.startsWith(`${name}:`)));
+  }
+
+  /** In earlier releases, `accept` with that name covered only the other cause. */
+  #wasOfOtherCause(name: string, own: Cause): boolean {
+    const hadName = ({ conflict }: Cause): boolean => nameOf(withoutFocus(conflict.objection)) === name;
+    return name === nameOf(own.conflict.objection) && !hadName(own) && this.#causes.some(hadName);
   }
 
   #isTaken(name: string, own?: Cause): boolean {
@@ -116,7 +129,9 @@ export class Causes {
     // An untraced conflict has no source line, so its hash cannot match `only`. Keep it separate: confirming it traces the line.
     if (!hasSameRead && !names.has(this.#only) && `${this.#only}:`.startsWith(`${namesOf(conflict)[2]}:`)) return false;
     if (isCauseAccepted === isConflictAccepted) return true;
-    if (isConflictAccepted && !hasSameRead && nameOf(objection) === nameOf(first.objection)) return false;
+    // A run may blame the wrong read. So within a pair and table, `accept` spreads neither to an open cause nor to another column.
+    const hasOtherHarm = objection.kind === 'effects' && namesOf(conflict)[1] !== namesOf(first)[1];
+    if (nameOf(objection) === nameOf(first.objection) && (isConflictAccepted || hasOtherHarm)) return false;
     if (isOfAnswers(first.objection) !== isOfAnswers(objection)) return isCauseAccepted && hasSameRead && isOfAnswers(objection);
     return isOfAnswers(objection)
       ? damage.every((each) => first.damage.includes(each))
@@ -163,7 +178,7 @@ export class Causes {
     }
     for (const each of allNamesOf(conflict)) cause.names.add(each);
     cause.isOnlyInLog &&= isOnlyInLog(this.#survey, conflict);
-    cause.resemblesAsked ||= resembles(conflict, this.#only);
+    cause.resemblingNames.push(...resemblingNamesOf(conflict, this.#only));
     if (cycle !== undefined && !cause.cycles.some((known) => areEqual(known, cycle))) cause.cycles.push(cycle);
     for (const each of cycle === undefined ? [] : damage) cause.damage.add(each);
     return cause.finding.name;
@@ -192,7 +207,7 @@ export class Causes {
       namesOfOtherPairs: new Map(),
       cycles: conflict.cycle === undefined ? [] : [conflict.cycle],
       isOnlyInLog: isOnlyInLog(this.#survey, conflict),
-      resemblesAsked: resembles(conflict, this.#only),
+      resemblingNames: [...resemblingNamesOf(conflict, this.#only)],
       damage: new Set(conflict.damage),
       related: new Map(),
     });

@@ -2,6 +2,7 @@
 
 import { getOrCreate, groupBy } from '../../../base/core/index.ts';
 import { canonicalName, columnKey, type Edge, isWriting, nameOfFact } from '../../dependencies/index.ts';
+import { withoutValues } from '../../wire/index.ts';
 import { deadlockTablesIn } from '../deadlocks.ts';
 import { type Difference, differingPaths, type Line } from '../effects/difference.ts';
 import { changedFields, type Fact } from '../effects/facts.ts';
@@ -19,12 +20,14 @@ const SAMPLED_ROWS = 20;
 export function damageIn({ extra, missing }: Difference): readonly string[] {
   const [extras, missings] = [extra, missing].map((lines) => groupBy(lines, ({ fact }) => `${fact.place} ${fact.kind}`));
   const ofRows = (own: readonly Line[], others: readonly Line[] = []): readonly string[] => {
-    const { kind, store, place } = (own[0] as Line).fact;
-    if (store === 'redis' || kind === 'called') return [place];
+    const { kind, store, place, scope } = (own[0] as Line).fact;
+    if ((store === 'redis' && !scope.endsWith(' hash')) || kind === 'called') return [place];
     if (kind !== 'updated' && own.length !== others.length) return [`${place} ${kind}`];
     return own.slice(0, SAMPLED_ROWS).flatMap((line) => {
       const [nearest] = others.map((other) => differingPaths(line, other)).sort((a, b) => a.length - b.length);
-      return (nearest?.map(fieldOf) ?? changedFields(line.fact)).map((field) => `${place}.${field}`);
+      return (nearest?.map(fieldOf) ?? changedFields(line.fact)).map(
+        (field) => `${place}.${store === 'redis' ? withoutValues(field) : field}`,
+      );
     });
   };
   const ofSide = (own: typeof extras, others: typeof extras) => [...(own ?? [])].flatMap(([key, lines]) => ofRows(lines, others?.get(key)));

@@ -78,11 +78,13 @@ export class FixCheck {
     const isFound = findings.some(({ isOtherRace }) => !isOtherRace) || review.some((item) => this.#isAskedItem(item));
     const answered = this.namesFinding ? { ...result, asked: { name, isFound } } : result;
     if (isFound || left.length > 0 || gaps.length > 0) return answered;
-    // A finding that is accepted under its own name is known to differ from the `only` finding.
-    const twin = findings.find((each) => each.resemblesAsked && (!isAccepted(each) || this.#survey.knowledge.isAccepted(name)));
+    const twin = findings.find(({ resemblesAsked }) => resemblesAsked);
+    const twinName =
+      twin && !isAccepted(twin) && withAliases(twin).find((each) => each.startsWith(exactNameOf(twin)) && !beginsWith(name, each));
+    const advice = twinName ? `If that is another race, add --accept ${twinName}` : 'Fix that finding too';
     const remnant = review.find((item) => this.#isRemnant(item) && !isAccepted(item));
     const doubt =
-      (twin && `${twin.name} does the same harm with a similar read. If that is another race, add --accept ${exactNameOf(twin)}`) ??
+      (twin && `${twin.name} does the same harm with a similar read. ${advice}`) ??
       (remnant && `${remnant.name} is listed under "To review": fix or accept that item`) ??
       this.#findDoubt();
     if (doubt !== null) return { ...answered, gaps: [`it is not known whether ${name} is fixed, because ${doubt}`] };

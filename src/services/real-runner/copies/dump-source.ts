@@ -36,7 +36,7 @@ function textOf(bytes: Buffer): string {
 
 function describePostgres(head: string, sql: string): Dumped {
   const version = /^-- Dumped from database version (\S+)/m.exec(head)?.[1];
-  const extensions = Array.from(sql.matchAll(/^CREATE EXTENSION (?:IF NOT EXISTS )?"?([\w-]+)/gm), ([, name = '']) => name);
+  const extensions = Array.from(sql.matchAll(/(?:^|;)CREATE EXTENSION (?:IF NOT EXISTS )?"?([\w-]+)/gm), ([, name = '']) => name);
   return { extensions, notes: [...(version === undefined ? [] : comparePostgresVersion(version)), NO_SETTINGS] };
 }
 

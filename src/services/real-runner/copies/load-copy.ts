@@ -18,7 +18,8 @@ const DATA_OR_SEARCH_PATH = new RegExp(`${POSTGRES_DATA.source}|${EMPTY_SEARCH_P
 const MISSING_EXTENSIONS = 'SELECT unnest($1::text[]) AS name EXCEPT SELECT name FROM pg_available_extensions';
 
 /** Without the fence, or on the server of `--database`, a foreign table or dblink would write to the user's real server. */
-const CUT_LINKS = `DROP EXTENSION IF EXISTS dblink CASCADE; DO $$ DECLARE link record; BEGIN FOR link IN SELECT * FROM pg_user_mappings LOOP
+const CUT_LINKS = `DO $$ DECLARE link record; BEGIN IF 'dblink' IN (SELECT extname FROM pg_extension) THEN DROP EXTENSION dblink CASCADE; END IF;
+  FOR link IN SELECT * FROM pg_user_mappings LOOP
   EXECUTE format('DROP USER MAPPING FOR %I SERVER %I', link.usename, link.srvname); END LOOP; END $$`;
 
 async function requireExtensions(url: string, extensions: readonly string[]): Promise<void> {

@@ -156,6 +156,34 @@ it('a finding is not reported as gone if only the filter of its read has changed
   expect([gone, gaps]).toEqual([undefined, [expect.stringContaining('same harm with a similar read')]]);
 });
 
+describe('a refactoring that fixes nothing', () => {
+  const [points, prepaid] = ['race:pay+pay:cards:points', 'race:pay+pay:cards:prepaid'];
+
+  it.each([
+    [points, prepaid],
+    [prepaid, points],
+  ])('does not end %s by merging its read with that of the accepted %s', async (only, accepted) => {
+    const handler = `const [card] = (await db.query('SELECT points, prepaid FROM cards')).rows;
+      await write('cards', 'points', card.points + 1); await write('cards', 'prepaid', card.prepaid + 1);`;
+    const { gone, gaps, names } = await compare(handler, { accept: { [accepted]: 'known' } }, { only });
+    expect([gone, gaps.length + names.length]).toEqual([undefined, 1]);
+  });
+
+  it('does not end an overdraft by turning it into a double spend', async () => {
+    const handler = `if ((await read('cards', 'prepaid')) < 100) return void (response.statusCode = 402); await write('cards', 'prepaid', 0);`;
+    const { gone, gaps } = await compare(handler, {}, { only: prepaid });
+    expect([gone, gaps]).toEqual([undefined, [expect.stringContaining('add --accept race:pay+pay:cards:rows')]]);
+  });
+});
+
+it('an accepted counter does not cover an overdraft in the same row', async () => {
+  const handler = `await increment('cards', 'points');
+    if ((await read('cards', 'prepaid')) < 40) return void (response.statusCode = 402);
+    await db.query('UPDATE cards SET prepaid = prepaid - 40');`;
+  const { names } = await compare(handler, { accept: { 'race:pay+pay:cards:points': 'known' } });
+  expect(names).toEqual(['race:pay+pay:cards:prepaid']);
+});
+
 describe('an orphan that both a check and a deletion can cause', () => {
   const handler = `if (request.url === '/add') {
       if ((await db.query('SELECT id FROM bins WHERE id = 1')).rowCount > 0)

@@ -47,6 +47,15 @@ it('a job that is queued before the commit overtakes its request, also on a shar
   expect(await findingsOf(worker + serving(signUp), { signUp: post('/') })).toEqual(['race:signUp+signUp:mail.example']);
 });
 
+it('races on two fields of a hash are two findings', async () => {
+  const handler = `if (Number(await redis.hget('room', 'seats')) >= 2) return void (response.statusCode = 409);
+    await redis.hincrby('room', 'seats', 1);
+    await redis.hset('room', 'revenue', Number(await redis.hget('room', 'revenue')) + 25);`;
+  expect(await findingsOf(serving(handler), { join: post('/') })).toEqual(
+    ['revenue', 'seats'].map((field) => expect.stringContaining(`race:join+join:room:${field}`)),
+  );
+});
+
 it('a single-use code that gives two signed tokens is no harmless repetition', async () => {
   const handler = `if (request.url === '/issue') return redis.set('code', 1);
     if ((await redis.get('code')) === null) return void (response.statusCode = 400);

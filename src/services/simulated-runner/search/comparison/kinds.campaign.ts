@@ -274,7 +274,11 @@ it('of the reads of one snapshot, a count is blamed for a stale total', async ()
   const total = `const count = await q('SELECT count(*) FROM actions'); await q('SELECT what FROM actions'); await q('UPDATE shops SET sales = ' + count);`;
   const post = inTransaction(SPEND + LOG + total + add(1, 1));
   expect(await findingsOf({ handlers: { post }, databases: ['mysql'], request })).toMatchObject([
-    { name: 'race:post+post:shops', kind: 'stale total', statements: expect.stringMatching(/^SELECT count.* > UPDATE shops/) },
+    {
+      aliases: expect.arrayContaining(['race:post+post:shops']),
+      kind: 'stale total',
+      statements: expect.stringMatching(/^SELECT count.* > UPDATE shops/),
+    },
   ]);
 });
 
@@ -282,5 +286,7 @@ it('the accepted name of one cause does not accept another cause in the same tab
   const rename = `const owner = await q('SELECT owner FROM cards WHERE id = 2'); await q("UPDATE cards SET owner = '" + owner + "a' WHERE id = 2");`;
   const pay = `${rename} ${SPEND} ${STORE} await q('INSERT INTO actions VALUES (' + points + ')');`;
   const definition = { accept: { 'race:pay+pay:cards': 'the name does not matter' } };
-  expect(await findingsOf({ handlers: { pay }, definition, request })).toMatchObject([{ name: 'race:pay+pay:actions' }]);
+  expect(await findingsOf({ handlers: { pay }, definition, request })).toMatchObject([
+    { aliases: expect.arrayContaining(['race:pay+pay:actions']), statements: expect.stringContaining(POINTS) },
+  ]);
 });
