@@ -17,7 +17,7 @@ const post =
   ({ url }: OperationContext) =>
     fetch(url + path, { method: 'POST' });
 
-async function findingsOf(source: string, operations: object): Promise<readonly string[]> {
+async function findingsOf(source: string, operations: object, accept = {}): Promise<readonly string[]> {
   writeFileSync(
     new URL('schema.sql', folder),
     'CREATE TABLE users (id serial); CREATE TABLE codes (code text PRIMARY KEY); CREATE SEQUENCE numbers',
@@ -29,6 +29,7 @@ async function findingsOf(source: string, operations: object): Promise<readonly 
     hosts: { 'https://mail.example': () => new Response() },
     faults: [],
     operations,
+    accept,
   };
   const { findings } = await searchProgram(searchedProgram(definition, 'test', folder), { firstSeed: 1, seeds: 1 });
   return findings.map(({ name }) => name);
@@ -47,13 +48,16 @@ it('a job that is queued before the commit overtakes its request, also on a shar
   expect(await findingsOf(worker + serving(signUp), { signUp: post('/') })).toEqual(['race:signUp+signUp:mail.example']);
 });
 
-it('races on two fields of a hash are two findings', async () => {
+it('an accepted race on one field of a hash does not cover a race on another field', async () => {
   const handler = `if (Number(await redis.hget('room', 'seats')) >= 2) return void (response.statusCode = 409);
     await redis.hincrby('room', 'seats', 1);
     await redis.hset('room', 'revenue', Number(await redis.hget('room', 'revenue')) + 25);`;
-  expect(await findingsOf(serving(handler), { join: post('/') })).toEqual(
-    ['revenue', 'seats'].map((field) => expect.stringContaining(`race:join+join:room:${field}`)),
-  );
+  const [service, operations] = [serving(handler), { join: post('/') }];
+  const [ofRevenue = ''] = await findingsOf(service, operations);
+  expect([ofRevenue, await findingsOf(service, operations, { [ofRevenue]: 'known' })]).toEqual([
+    expect.stringContaining('race:join+join:room:revenue'),
+    [expect.stringContaining('race:join+join:room:seats')],
+  ]);
 });
 
 it('a single-use code that gives two signed tokens is no harmless repetition', async () => {
@@ -61,7 +65,9 @@ it('a single-use code that gives two signed tokens is no harmless repetition', a
     if ((await redis.get('code')) === null) return void (response.statusCode = 400);
     await redis.del('code');
     return JSON.stringify({ t: btoa('signed at ' + Math.floor(Date.now() / 1000)) });`;
-  expect(await findingsOf(serving(handler), { issue: post('/issue'), redeem: post('/redeem') })).toContain('race:redeem+redeem:code');
+  expect(await findingsOf(serving(handler), { issue: post('/issue'), redeem: post('/redeem') })).toContain(
+    'race:redeem+redeem:code:rows:other',
+  );
 });
 
 it('a service that cuts ids off still shows its lost update', async () => {
