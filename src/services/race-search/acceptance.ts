@@ -23,9 +23,9 @@ export function acceptedReason(accept: Accept, name: string): string | undefined
 export const unusedEntries = (accept: Accept, names: readonly string[]): readonly string[] =>
   Object.keys(accept).filter((entry) => !names.some((name) => matchesPattern(entry, name)));
 
-/** Returns a note for each name in `names` that several findings share. */
+/** Returns a note for each name that several findings share, of `names` and of the findings themselves. */
 export function describeSharedNames(names: readonly string[], findings: readonly DescribedFinding[]): readonly string[] {
-  return [...new Set(names)].flatMap((name) => {
+  return [...new Set([...names, ...findings.map(({ name }) => name)])].flatMap((name) => {
     const covered = findings.filter((finding) => withAliases(finding).includes(name)).map(exactNameOf);
     return covered.length < 2 ? [] : `${name} covers ${covered.length} causes. Their narrower names are ${covered.join(', ')}`;
   });

@@ -139,7 +139,6 @@ export class Comparison {
     const isComplete = !isQuick && this.#order.isSurveyed && left.length === 0 && this.#request.only === undefined;
     const withHeldJobs = new Set(this.#order.isQuick ? this.#survey.operationsWithHeldJobs : []);
     const findings = this.#units.findings.all;
-    const namesInUse = [...Object.keys(this.#program.accept), this.#request.only ?? '', ...findings.map(({ name }) => name)];
     return {
       findings,
       review: this.#units.findings.review,
@@ -181,7 +180,7 @@ export class Comparison {
       ],
       generalLimits: this.#generalLimits,
       notes: [
-        ...describeSharedNames(namesInUse, findings),
+        ...describeSharedNames([...Object.keys(this.#program.accept), this.#request.only ?? ''], findings),
         ...(isComplete ? unusedPatterns.map((pattern) => `\`ignore\` has ${JSON.stringify(pattern)}, which matched nothing`) : []),
       ],
     };

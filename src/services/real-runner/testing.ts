@@ -1,4 +1,5 @@
 /** The parts of the runner that the helpers of tests put together themselves. */
+export { findPostgresTool } from './copies/postgres-dump.ts';
 export { ProcessView } from './fence/process-view.ts';
 export { startKeeper } from './keeper/keeper.ts';
 export { Authority } from './network/certificates.ts';
@@ -14,5 +15,6 @@ export { queryOn } from './servers/mysql/backend.ts';
 export { type Proxied, startUsersServer } from './servers/mysql/testing.ts';
 export { openServer } from './servers/open-server.ts';
 export { startOnEmptyCluster } from './servers/postgres/empty-cluster.ts';
+export { withSession } from './servers/postgres/sessions.ts';
 export type { DatabaseServer } from './servers/server.ts';
 export { createServerFolder, requireServer, startServer } from './servers/temporary-server.ts';

@@ -102,7 +102,10 @@ function otherReadsOf(survey: Survey, { objection, cycle }: Conflict): readonly 
   // The rival's read is part of this cause. In the same operation, a read on another line can also go stale by itself.
   const own = cycle === undefined ? [] : [cycle.opening.from, cycle.closing.to, ...(isOneOperation ? [] : [cycle.closing.from])];
   const isOwn = ({ step }: Use): boolean =>
-    own.some((use) => statementOf(use.step) === statementOf(step) && areOnSameLine(use.step, step) !== false);
+    own.some(
+      (use) =>
+        statementOf(use.step) === statementOf(step) && (areOnSameLine(use.step, step) !== false || use.step.line?.code === step.line?.code),
+    );
   return uses.filter((use) => use.access.action === 'read' && !use.isAssumed && !isOwn(use) && mayGoStale(use) && precedesDamage(use));
 }
 
