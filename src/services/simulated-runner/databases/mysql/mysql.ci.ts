@@ -115,9 +115,9 @@ describe.skipIf(threadedServers[0].lacks !== null)('the real MariaDB in the simu
       return [...exchanges].slice(1).map(({ text, result }) => `${text} -> ${result}`);
     });
     expect(lines).toEqual([
-      `insert into t values (7, '2030-01-02 03:04:05.6', 'it's "so"?', -2) -> 1 row changed`,
+      `insert into t values (7, '2030-01-02 03:04:05.6', 'it''s "so"?', -2) -> 1 row changed`,
       'select * from t where id = 7 and text != NULL -> no rows',
-      `select * from t where id = 7 -> 1 row: id = 7, at = '2030-01-02 03:04:05.600000', text = 'it's "so"?', n = -2`,
+      `select * from t where id = 7 -> 1 row: id = 7, at = '2030-01-02 03:04:05.600000', text = 'it''s "so"?', n = -2`,
       `update t set n = 1 where text = 'a"?'; select n, null as m from t -> 1 row: n = -2, m = NULL`,
       "insert into t (id) values (7) -> error 1062: Duplicate entry '7' for key 'PRIMARY'",
       expect.stringMatching(/^select absent from t -> error 1054: Unknown column/),
