@@ -94,7 +94,7 @@ export interface ComparisonFinding extends DescribedFinding {
 }
 
 /** The name for commands and for `accept`. */
-export const exactNameOf = ({ name, exactName = name }: DescribedFinding): string => exactName;
+export const exactNameOf = (finding: DescribedFinding): string => finding.exactName ?? finding.name;
 
 export const withAliases = ({ name, aliases = [] }: Pick<DescribedFinding, 'name' | 'aliases'>): readonly string[] => [name, ...aliases];
 
