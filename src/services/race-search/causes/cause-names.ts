@@ -124,6 +124,7 @@ export function unambiguousNamesOf(survey: Survey, conflict: Conflict): readonly
 
 /**
  * Non-empty if the conflict may be finding `name` after a code change: it does the same harm, and its stale read is in the same table.
+ * It may also be that finding if the read in the name is stale in its run too.
  * Returns the conflict's name with that harm.
  */
 export function resemblingNamesOf(conflict: Conflict, name: string): readonly string[] {
@@ -134,7 +135,8 @@ export function resemblingNamesOf(conflict: Conflict, name: string): readonly st
   // A fix may change the filter, turn the read into a write, or hide it in a routine.
   const tableIn = (cause: string): string => cause.replace(/-by-.*/, '').replace(/^\w+/, '');
   const own = describeCause(conflict);
-  if (read && tableIn(own) !== tableIn(read) && own !== 'other') return [];
+  const isSuspected = conflict.suspects?.some(({ opening }) => describeUse(conflict, opening.from) === read);
+  if (read && tableIn(own) !== tableIn(read) && own !== 'other' && !isSuspected) return [];
   // With another form of the write, a wrong column may become a second success with the same rows.
   const harms = harmsOf(conflict).filter(
     (harm, i) => harm.replace(/-\d+$/, '') === askedHarm || (i === 0 && [harm, askedHarm].includes(ROWS)),

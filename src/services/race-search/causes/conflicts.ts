@@ -22,6 +22,8 @@ export interface Conflict {
   readonly objection: Objection;
   /** Absent if no cycle was found, and for deadlocks, futile waits, retries and redeliveries. */
   readonly cycle?: Suspect;
+  /** All cycles of the run that could explain its damage. Another run may blame another of them. */
+  readonly suspects?: readonly Suspect[];
   /** The first step of the cycle in a traced run, which has its source line. */
   readonly site?: ServiceStep | undefined;
   /** Of a retry: the last write before the interruption. */
@@ -117,5 +119,5 @@ export function* conflictsOf(
   const [first, ...others] = blames.some(isCause) && !hasFlows(experiment) ? blames.filter(isCause) : blames.slice(0, 1);
   if (first === undefined) return [{ objection, damage: rest }];
   const damage = damageOf(objection).filter((name) => !others.some((other) => other.damage.includes(name)));
-  return [{ ...first, damage }, ...others].map((blame) => conflictOf(objection, blame));
+  return [{ ...first, damage }, ...others].map((blame) => ({ ...conflictOf(objection, blame), suspects: all }));
 }

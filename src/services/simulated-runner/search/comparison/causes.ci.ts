@@ -216,6 +216,13 @@ it('the quick rounds find a race in the children of a row that the request gets 
   expect(findings.map(({ cause }) => cause?.statements[0]?.table).sort()).toEqual(['sites', 'votes']);
 });
 
+it('a read that is still stale is not gone if another read is blamed for its harm', async () => {
+  const handler = `const [sales, points] = [await read('shops', 'sales'), await read('cards', 'points')];
+    await write('cards', 'points', points + 1); await db.query('UPDATE shops SET sales = sales + 1');`;
+  const { gone, gaps } = await compare(handler, {}, { only: 'race:pay+pay:cards:points:read-shops' });
+  expect([gone, gaps]).toEqual([undefined, [expect.stringContaining('same harm with a similar read')]]);
+});
+
 describe('a deadlock', () => {
   const operations = { up: post('cards,shops'), down: post('shops,cards') };
   const work = `lockInOrder(request.url.slice(1).split(','))`;
