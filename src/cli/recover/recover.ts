@@ -29,13 +29,14 @@ import { FOLDER, obstaclesOf, rootOf } from './obstacles.ts';
 import { applyCommand, planReport } from './plan-report.ts';
 
 const TLS = tlsOptions.map(({ name }) => name);
+const REAPPLY_ONLY = ['acknowledged', 'only', 'except', 'partial'];
 
 /** The commands that work on the folder of a recovery, each with its options. */
 const subcommands: ReadonlyMap<string, { readonly options: readonly string[]; load(): Promise<Verb['run']> }> = new Map([
   [
     'reapply',
     {
-      options: ['apply', 'json', 'timeout', 'same-cluster', 'acknowledged', ...TLS],
+      options: ['apply', 'json', 'timeout', 'same-cluster', ...REAPPLY_ONLY, ...TLS],
       load: async () => (await import('./reapply.ts')).reapply,
     },
   ],
@@ -151,7 +152,7 @@ async function act(cluster: RecoverableCluster, hosts: HostCommands, args: Argum
 }
 
 async function recover(args: Arguments, io: Io): Promise<number> {
-  if (args.has('acknowledged')) throw usageError('--acknowledged belongs to `recover reapply FOLDER`: leave it out');
+  for (const name of REAPPLY_ONLY) if (args.has(name)) throw usageError(`--${name} belongs to \`recover reapply FOLDER\`: leave it out`);
   if (args.has('port')) throw usageError('--port belongs to `recover open FOLDER`: leave it out');
   if (args.has('apply') && args.has('json')) throw usageError('--json and --apply do not go together: leave one out');
   if (args.has('apply') && !args.has('keep'))
@@ -217,6 +218,9 @@ export const recoverVerb: Verb = {
       summary: 'Redis: edit no configuration file, and print the lines that you must change',
     },
     { name: 'same-cluster', kind: 'flag', summary: 'Redis: the servers were one cluster, although a restart has erased the signs of it' },
+    { name: 'only', kind: 'text', value: 'PATTERN', repeats: true, summary: 'with `reapply`: put back only these tables or keys' },
+    { name: 'except', kind: 'text', value: 'PATTERN', repeats: true, summary: 'with `reapply`: leave out these tables or keys' },
+    { name: 'partial', kind: 'flag', summary: 'with `reapply`: also put back the rest of a transaction that a filter cuts' },
     {
       name: 'acknowledged',
       kind: 'flag',
