@@ -144,8 +144,7 @@ function judge({ lost, kept, outcomes, contents: [loser, before, after], guarded
 /** The winner creates and deletes a key that the loser has created, which leaves no trace in its values. */
 async function createAndDelete(winner: Ledger, ofLoser: Contents) {
   const present = await winner.readAll();
-  const key =
-    [...ofLoser.keys()].sort().findLast((one) => !present.has(one) && !/order:|price:|schema|migrations|meta/.test(one)) ?? '0 none';
+  const key = [...ofLoser.keys()].sort().findLast((one) => !present.has(one) && !/order:|price:|schema|migrations/.test(one)) ?? '0 none';
   const [database, name] = key.split(' ');
   for (const line of [`SET ${name} 1`, `DEL ${name}`])
     await winner.run({ database: Number(database), commands: [line.split(' ')], form: 'plain', keys: [key] });

@@ -63,7 +63,7 @@ describe.skipIf(redisProgram === null)('reapply and the plan on Redis (needs red
     await own.pipeline().set('tea', 'cents').set('jam', 'cents').sadd('migrations', 'prices').exec();
     await other.set('tea', 'euros');
     expect((await recover('--apply')).code).toBe(0);
-    expect(unwrapped(await reapply('--apply'))).toMatch(/0 transactions put back.*the loser ran a migration/);
+    expect(unwrapped(await reapply('--apply'))).toMatch(/0 transactions put back.*the loser wrote "migrations"/);
   });
 
   it('a write that the loser takes after its save is saved again, and only the later value is put back', async () => {
@@ -92,7 +92,9 @@ describe.skipIf(redisProgram === null)('reapply and the plan on Redis (needs red
     expect(await own.get('cached')).toBe(null);
     await own.set('order', 1, 'PXAT', '9223372036854775807');
     expect((await recover('--apply')).code).toBe(0);
-    expect(unwrapped(await reapply('--apply'))).toMatch(/1 transaction put back, 1 skipped.* the loser has evicted keys/);
+    expect(unwrapped(await reapply('--only order --only cached --apply'))).toMatch(
+      /1 transaction put back, 1 skipped.* the loser has evicted keys/,
+    );
     expect(await other.mget('cached', 'order')).toEqual(['1', '1']);
   });
 

@@ -59,7 +59,7 @@ export class Accounts {
   /** One side converts the prices and then sets a marker, while the other adds a price in the old unit. */
   async migrate(side: Ledger, otherSide: Ledger) {
     for (const line of ['SET price:tea cents', 'SET price:jam cents']) await run(side, line);
-    await run(side, this.#dice.pick(['SET schema:version next', 'SADD migrations cents', 'HSET meta version next']));
+    await run(side, this.#dice.pick(['SET schema:version next', 'SADD migrations cents', 'HSET shop:migrations cents done']));
     await run(otherSide, 'SET price:pie euros');
   }
 
@@ -69,7 +69,7 @@ export class Accounts {
     for (const id of this.#closed)
       if ((await client.exists(`account:${id}:v3`, `payout${'XYZ'[this.#ids.indexOf(id)]}`)) > 0)
         violations.push(`the closed account ${id} has paid out`);
-    const unit = (await client.exists('schema:version', 'migrations', 'meta')) > 0 ? 'cents' : 'euros';
+    const unit = (await client.exists('schema:version', 'migrations', 'shop:migrations')) > 0 ? 'cents' : 'euros';
     for (const key of await client.keys('price:*')) if ((await client.get(key)) !== unit) violations.push(`${key} is not in ${unit}`);
     return violations;
   }

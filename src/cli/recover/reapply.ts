@@ -2,6 +2,7 @@
 import { resolve } from 'node:path';
 import { exitCodes } from '../../base/core/index.ts';
 import {
+  Filter,
   lockFolder,
   printable,
   type RecoveryFolder,
@@ -17,6 +18,7 @@ import { type Arguments, usageError } from '../shell/arguments.ts';
 import { type Section, sectionsAsText } from '../shell/sections.ts';
 import type { Io } from '../shell/verb.ts';
 import { ADDRESSES, clusterOptions, withoutPassword } from './cluster-options.ts';
+import { PlaceTotals } from './reapply-places.ts';
 import { ReapplyTotals } from './reapply-totals.ts';
 
 async function verifiedSaves({ journal, files }: RecoveryFolder, progress: (text: string) => void): Promise<readonly SavedWrites[]> {
@@ -38,9 +40,10 @@ async function verifiedSaves({ journal, files }: RecoveryFolder, progress: (text
 const OLD_POSITIONS =
   'The writes came back with their old ids and times. Set back every consumer that reads on from a position, such as a projection of events.';
 
-function printReport(totals: ReapplyTotals, gaps: readonly string[], report: string, args: Arguments, io: Io): void {
+function printReport(totals: ReapplyTotals, places: PlaceTotals, gaps: readonly string[], report: string, args: Arguments, io: Io): void {
   const isDryRun = !args.has('apply');
   const sections: readonly Section[] = [
+    places.section(isDryRun),
     { title: 'Not put back', lines: totals.examples },
     { title: 'Only in the full copy', lines: gaps.map((gap) => printable(`${gap}.`)) },
     { title: 'What to do next', lines: isDryRun || totals.transactions.applied === 0 ? [] : [OLD_POSITIONS] },
@@ -48,7 +51,7 @@ function printReport(totals: ReapplyTotals, gaps: readonly string[], report: str
   const lines = totals.headline(isDryRun, gaps.length).split('\n');
   const { applied } = totals.transactions;
   const command = `npx lightcone recover ${args.words.map(withoutPassword).map(shellWord).join(' ')} --apply`;
-  const filled = sections.filter(({ lines }) => lines?.length !== 0);
+  const filled = sections.filter(({ table, lines }) => (table?.rows ?? lines)?.length !== 0);
   const text = lines.map((line, i) => sectionsAsText(line, i === lines.length - 1 ? filled : [], io.width)).join('\n');
   io.out(`${text}\n\nEvery group: ${report}${isDryRun && applied > 0 ? `\n\nTo apply:\n  ${command}` : ''}`);
 }
@@ -57,6 +60,7 @@ export async function reapply(args: Arguments, io: Io): Promise<number> {
   const [, path, given, extra] = args.positionals;
   if (path === undefined || extra !== undefined)
     throw usageError('write `recover reapply FOLDER`, and after it the address of the primary if that has changed');
+  const filter = new Filter(args.texts('only'), args.texts('except'), args.has('partial'));
   const folder = savedRecoveryIn(path);
   const { system, keep } = folder.journal.plan as RecoveryPlan;
   const action = savedRecoveryActions[system]?.reapply;
@@ -73,7 +77,7 @@ export async function reapply(args: Arguments, io: Io): Promise<number> {
   const saves = await verifiedSaves(folder, progress);
   const address = given ?? folder.journal.recall<{ readonly [node: string]: string }>(ADDRESSES)?.[keep];
   if (address === undefined) throw usageError(`the folder does not have the address of ${keep}: write it after the folder`);
-  const [totals, isDryRun] = [new ReapplyTotals(), !args.has('apply')];
+  const [totals, places, isDryRun] = [new ReapplyTotals(), new PlaceTotals(system === 'redis'), !args.has('apply')];
   const report = isDryRun ? 'reapply-dry-run.jsonl' : 'reapply.jsonl';
   const lock = await lockFolder(folder.files.folder);
   const writing = folder.files.write(report, (file) =>
@@ -83,23 +87,21 @@ export async function reapply(args: Arguments, io: Io): Promise<number> {
       address,
       options: clusterOptions(args, io),
       isDryRun,
+      filter,
       progress,
       report(outcome) {
         totals.add(outcome);
+        places.add(outcome);
         file.write(`${JSON.stringify(outcome)}\n`);
       },
     }),
   );
   await writing.finally(() => lock.release());
   const gaps = saves.flatMap((saved) => saved.gaps);
-  if (args.has('json'))
-    io.out(
-      JSON.stringify(
-        { isDryRun, transactions: totals.transactions, notPutBack: totals.notPutBack, gaps, report: folder.files.path(report) },
-        null,
-        2,
-      ),
-    );
-  else printReport(totals, gaps, folder.files.path(report), args, io);
+  const { transactions, notPutBack, partial } = totals;
+  const byPlace = places.all.map(({ place, counts, leftOutBy }) => ({ place, ...counts, leftOutBy: [...leftOutBy] }));
+  const result = { isDryRun, transactions, notPutBack, partial, places: byPlace, gaps, report: folder.files.path(report) };
+  if (args.has('json')) io.out(JSON.stringify(result, null, 2));
+  else printReport(totals, places, gaps, folder.files.path(report), args, io);
   return totals.transactions.busy === 0 ? exitCodes.pass : exitCodes.unknown;
 }

@@ -1,5 +1,6 @@
 export { type ClusterOptions, openCluster, recoverableForms, savedRecoveryActions } from './clusters.ts';
 export { applyPlan, stepsOf, undoOf, undoPlan } from './executor.ts';
+export { type Exclusion, Filter, type PlaceCount } from './filter.ts';
 export { lackOfSpace } from './free-space.ts';
 export { type HostCommands, parseHostCommands } from './host-commands.ts';
 export { type Journal, type JournalRecord, LEFT_TO_DO } from './journal.ts';

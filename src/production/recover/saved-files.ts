@@ -1,15 +1,17 @@
 /** The files of one recovery. Only their owner may read them, and a file has its name only once it is whole and on the disk. */
 import { createHash } from 'node:crypto';
-import { createReadStream, existsSync, mkdirSync, rmSync, writeFileSync } from 'node:fs';
+import { createReadStream, existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import type { FileHandle } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
+import { deserialize, serialize } from 'node:v8';
 import { LightconeError } from '../../base/core/index.ts';
 import { checkFolderLock } from '../../base/node/file-lock.ts';
 import { nodeFiles, writeAtomically } from '../../base/node/write-atomically.ts';
 import { syncDirectorySync } from '../../base/node/write-atomically-sync.ts';
 
 export const OWNER_ONLY = 0o600;
+export const EVIDENCE_FILE = 'evidence.bin';
 const BUFFER_BYTES = 1 << 20;
 
 /** Gives an error of the file system its code and advice. Other errors are returned as they are. */
@@ -49,6 +51,8 @@ export function fileNameOf(name: string): string {
 }
 
 export class FileWriter {
+  /** The bytes that it has been given. */
+  length = 0;
   readonly #path: string;
   readonly #fd: number;
   #pending: Buffer[] = [];
@@ -62,6 +66,7 @@ export class FileWriter {
   /** Throws LC_DISK_FULL and LC_FILE. */
   write(data: string | Buffer): void {
     const bytes = typeof data === 'string' ? Buffer.from(data) : data;
+    this.length += bytes.length;
     this.#pending.push(bytes);
     this.#pendingBytes += bytes.length;
     if (this.#pendingBytes >= BUFFER_BYTES) this.flush();
@@ -153,3 +158,12 @@ export class SavedFiles {
     return null;
   }
 }
+
+/** V8's format keeps typed arrays and shared objects, and later versions of Node.js read it. */
+export async function writeEvidence(files: SavedFiles, folder: string, evidence: object): Promise<{ path: string; use: string }> {
+  const path = `${folder}/${EVIDENCE_FILE}`;
+  await files.write(path, (file) => file.write(serialize(evidence)));
+  return { path, use: 'what `reapply` needs for --only and --except' };
+}
+
+export const readEvidence = <T>(path: string): T => onDisk(path, () => deserialize(readFileSync(path)) as T);

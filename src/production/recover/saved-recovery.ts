@@ -1,5 +1,6 @@
 /** What a system does with the folder of a recovery afterwards: it puts saved writes back, and opens a copy. */
 import type { ClusterOptions } from './clusters.ts';
+import { CUT, type Filter, LEFT_OUT, type PlaceCount } from './filter.ts';
 import type { RecoveryFolder } from './recovery-folder.ts';
 import type { SavedCopy, SavedWrites } from './step.ts';
 
@@ -8,8 +9,9 @@ import type { SavedCopy, SavedWrites } from './step.ts';
  * - `earlier`: an earlier run has put it back.
  * - `skipped`: it does not fit the winner, and nothing of it was applied.
  * - `busy`: it gave way to the winner's clients each time, and nothing of it was applied.
+ * - `excluded`: the filter leaves out all that it wrote.
  */
-export type ReapplyState = 'applied' | 'earlier' | 'skipped' | 'busy';
+export type ReapplyState = 'applied' | 'earlier' | 'skipped' | 'busy' | 'excluded';
 
 /**
  * Why a group was skipped. The headline of `reapply` counts transactions by cause.
@@ -19,8 +21,9 @@ export type ReapplyState = 'applied' | 'earlier' | 'skipped' | 'busy';
  * - `deleted-by-winner`: the winner may have created and deleted the same row or key.
  * - `dependent`: the group needs another group that is not put back.
  * - `unverifiable`: the evidence that would show the group to be safe is missing.
+ * - `cut`: the filter leaves out a part of one of its transactions.
  */
-export type SkipCause = 'conflict' | 'shared-number' | 'unacknowledged' | 'deleted-by-winner' | 'dependent' | 'unverifiable';
+export type SkipCause = 'cut' | 'conflict' | 'shared-number' | 'unacknowledged' | 'deleted-by-winner' | 'dependent' | 'unverifiable';
 
 /** What became of a group of transactions, which is put back whole or not at all. */
 export interface ReapplyOutcome {
@@ -35,6 +38,22 @@ export interface ReapplyOutcome {
   readonly reason: string | null;
   /** Only for a skipped group. The default is `conflict`. */
   readonly cause?: SkipCause | undefined;
+  readonly places?: readonly PlaceCount[] | undefined;
+  /** The transactions that wrote both data that is left out and other data. */
+  readonly cut?: readonly (number | string)[] | undefined;
+}
+
+export const PARTLY_EARLIER = 'a run with another filter has put back a part of it';
+
+/** `causeOf` knows the system's own reasons. */
+export function classifyOutcome(
+  state: ReapplyState,
+  reason: string | null,
+  causeOf: (reason: string) => SkipCause,
+): Pick<ReapplyOutcome, 'state' | 'reason' | 'cause'> {
+  if (state !== 'skipped') return { state, reason };
+  if (reason === LEFT_OUT) return { state: 'excluded', reason };
+  return { state, reason, cause: reason?.startsWith(CUT) ? 'cut' : causeOf(reason ?? '') };
 }
 
 export interface ReapplyRequest {
@@ -45,6 +64,7 @@ export interface ReapplyRequest {
   readonly address: string;
   readonly options: ClusterOptions;
   readonly isDryRun: boolean;
+  readonly filter: Filter;
   /** Called once for each group. */
   report(outcome: ReapplyOutcome): void;
   /** Throws LC_INTERRUPTED after Ctrl-C, so long loops call it. */

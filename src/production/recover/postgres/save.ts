@@ -114,7 +114,7 @@ async function save(context: StepContext, loser: Party, winner: Party): Promise<
     unread = await eachDatabase(server, (database) => compareDatabase(saving, database));
     await saveDatabases(saving);
   } finally {
-    for (const { spool } of saving.pending) spool.remove();
+    for (const { spool } of saving.pending) spool.close();
   }
   await saveUnreadDatabases(saving);
   await saveConfiguration(saving, server);

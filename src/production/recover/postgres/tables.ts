@@ -1,4 +1,5 @@
 /** The tables of a database, with their keys and constraints, and the SQL that identifies and hashes their rows. */
+import type { TableName } from '../filter.ts';
 import type { Session } from './session.ts';
 import { quoted } from './sql-text.ts';
 
@@ -162,9 +163,13 @@ export const sqlNameOf = ({ schema, name }: Pick<Table, 'schema' | 'name'>): str
 export const sourceOf = (table: Table): string => `${table.isPartitioned ? '' : 'ONLY '}${sqlNameOf(table)}`;
 export const labelOf = ({ schema, name }: Table): string => `${schema}.${name}`;
 
+/** The names by which a filter may match a table. The first is that of its root, and the others are of itself and the tables between. */
+export const namesOfTable = (database: string, table: Table, all: ReadonlyMap<number, Table>): readonly TableName[] =>
+  [table.root, ...table.within].map((oid) => all.get(oid) ?? table).map(({ schema, name }) => [database, schema, name]);
+
 /** Whether the table is named like those in which migration tools record what they have run. */
 export const isMigrationLog = ({ name }: Table): boolean =>
-  /^(?!.*lock$).*(migration|schema_?(history|version|info)|(alembic|db)_version|sequelizemeta|databasechangelog)/i.test(name);
+  /^(?!.*lock$).*((?<!im)migration|schema_?(history|version|info)|(alembic|db)_version|sequelizemeta|databasechangelog)/i.test(name);
 
 const shapeOf = ({ schema, name, columns, key, isUnlogged, within }: Table): string =>
   JSON.stringify([schema, name, columns, key, isUnlogged, within]);

@@ -24,7 +24,7 @@ type ReadValue = (side: 'loser' | 'winner', database: number, command: readonly 
 export interface CounterValues {
   readonly read: ReadValue;
   /** Clears `atFork` of the keys that the winner has written meanwhile. */
-  refresh(): Promise<void>;
+  refresh(): Promise<unknown>;
 }
 
 interface Change {

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { linkDependencies } from './dependencies.ts';
+import { findAllocations, linkDependencies } from './dependencies.ts';
 import { orderGroups } from './group-order.ts';
 import type { Group, GroupKey, KeyedWrite } from './groups.ts';
 import { findReferences, RangeBlocks } from './identifiers.ts';
@@ -21,7 +21,11 @@ async function analyse(lines: readonly string[], contested: string | null, last:
   async function* replay() {
     yield* writes;
   }
-  await linkDependencies([...groups.values()], replay, { read: async () => last, refresh: async () => {} });
+  await linkDependencies(
+    [...groups.values()],
+    replay(),
+    await findAllocations(replay(), { read: async () => last, refresh: async () => {} }),
+  );
   return orderGroups([...groups.values()]);
 }
 

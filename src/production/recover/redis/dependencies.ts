@@ -145,28 +145,33 @@ function splitWrite(write: KeyedWrite): readonly KeyedWrite[] {
   const writes: KeyedWrite[] = [];
   for (let at = nameOf(command) === 'MSETEX' ? 2 : 1; at + 1 < command.length; at += 2) {
     const [key, value] = command.slice(at, at + 2) as [Buffer, Buffer];
-    writes.push({ ...write, command: [Buffer.from('SET'), key, value], keys: byName.get(key.toString('latin1')) ?? [] });
+    const own = byName.get(key.toString('latin1'));
+    if (own !== undefined) writes.push({ ...write, command: [Buffer.from('SET'), key, value], keys: own });
   }
   return writes;
+}
+
+export async function findAllocations(writes: AsyncIterable<KeyedWrite>, values: CounterValues): Promise<readonly Allocation[]> {
+  const counters = new Counters();
+  for await (const write of writes)
+    for (const { transaction, command, keys } of splitWrite(write)) {
+      const words = command.map((word) => word.toString('latin1'));
+      for (const key of keys) counters.add(transaction, key, command, words);
+    }
+  return await counters.allocations(values);
 }
 
 /** Sets the `needs` of the groups. Returns the groups without writes that it has added, each after those that it needs. */
 export async function linkDependencies(
   groups: readonly Group[],
-  writes: () => AsyncIterable<KeyedWrite>,
-  values: CounterValues,
+  writes: AsyncIterable<KeyedWrite>,
+  all: readonly Allocation[],
 ): Promise<readonly Group[]> {
-  const counters = new Counters();
-  for await (const write of writes())
-    for (const { transaction, command, keys } of splitWrite(write)) {
-      const words = command.map((word) => word.toString('latin1'));
-      for (const key of keys) counters.add(transaction, key, command, words);
-    }
-  const allocations = await counters.allocations(values);
   const groupOf = new Map(groups.flatMap((group) => group.keys.map((key) => [key, group] as const)));
+  const allocations = all.filter(({ key }) => groupOf.has(key));
   const sources = new Sources(groups.length);
   let next = 0;
-  for await (const write of writes()) {
+  for await (const write of writes) {
     for (let due = allocations[next]; due !== undefined && due.since <= write.transaction; due = allocations[++next])
       sources.addAllocation(due, groupOf.get(due.key) as Group);
     for (const part of splitWrite(write)) {

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { describeMigration, findEntities, findEntitiesOfWrite } from './entities.ts';
+import { describeMigration, findEntities, findEntitiesOfWrite, patternOf } from './entities.ts';
 
 it.each([
   ['7', ['account:7', 'account:007:v2', 'account:7:2', 'account-7-v2', 'events:{7}:2', 'v2:account:7', 'account7']],
@@ -15,8 +15,21 @@ it('a name is found behind a prefix, and as the member of a collection', () => {
   for (const names of [['bank:account:ann'], ['blocked', 'ann']]) expect(findEntitiesOfWrite(names)).toContain('ann');
 });
 
-it('the version of the data marks a migration, and the version of a record does not', () => {
-  for (const names of [['migrations'], ['shop:schema:version'], ['shop:version'], ['meta', 'version'], ['meta', 'dbVersion']])
-    expect(describeMigration(names), names.join()).toContain('a migration');
-  for (const names of [['account:7:version'], ['account:ann', 'version']]) expect(describeMigration(names), names.join()).toBeNull();
+it('only a key that is named exactly like a log of migrations holds the other writes back', () => {
+  for (const key of ['migrations', 'shop:schema:version', 'schema_migrations:7'])
+    expect(describeMigration('loser', key)).toContain('--except');
+  for (const key of ['cache:page:/blog/immigration-rules', 'cache:page:migrations', 'account:7:version', 'backfill:7'])
+    expect(describeMigration('loser', key), key).toBeNull();
+});
+
+it.each([
+  ['user:*:cart', ['user:7:cart', 'user:0c1d42ab-0042:cart']],
+  ['lock:*', ['lock:billing', 'lock:7', 'lock:7:8']],
+  ['cache:page:*', ['cache:page:/blog/rules', 'cache:page:a:b:c']],
+  ['order*', ['order42']],
+  ['session.*', ['session.a81f0']],
+  ['motto', ['motto']],
+  ['*', ['0c1d42ab', '', 'é']],
+])('the dry run lists keys under the pattern %s', (pattern, keys) => {
+  for (const key of keys) expect(patternOf(Buffer.from(key)), key).toBe(pattern);
 });

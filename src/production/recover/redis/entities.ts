@@ -1,8 +1,11 @@
 /** What a write is about, judged by names, because Redis has no schema. A wrong guess here only holds back more. */
+import type { Filter } from '../filter.ts';
 import { type Command, membersOf } from './commands.ts';
-import { findIds, findIdsInKey, findNumbersInName, findWords, isCode, isNumber } from './identifiers.ts';
+import { ANY_NUMBER, findIds, findIdsInKey, findNumbersInName, findWords, isCode, isNumber } from './identifiers.ts';
+import { SAME_ENTITY } from './reasons.ts';
 
-const MIGRATION_MARKER = /migrat|backfill|^schema$|schema.?(v|rev|\d)|^([a-z]+[:._-])?version$|(db|data|format).?version/i;
+const MIGRATION_LOG = /^([^:]*:)?((schema_)?migrations|(schema|db)[_:]?version)(:|$)/i;
+const LONGEST_PATTERN = 3;
 
 /**
  * The names of the entity that a key belongs to: its first id, and a second segment that precedes the id. That gives 7 for
@@ -27,14 +30,62 @@ export function findEntitiesOfWrite([key = '', ...members]: readonly string[]): 
 }
 
 /** The name of a key. The fields and members of a key without an id are names too, as in `HSET accounts 7 closed`. */
-export function listNames(command: Command, key: Buffer): readonly string[] {
+function listNames(command: Command, key: Buffer): readonly string[] {
   const name = key.toString('latin1');
   const members = findIdsInKey(name).length === 0 ? membersOf(command) : [];
   return [name, ...members.map((member) => member.toString('latin1')).filter(isCode)];
 }
 
-/** Returns null unless the write seems to record a migration. The backlog does not show which other writes belong to a migration. */
-export function describeMigration([key = '', ...members]: readonly string[]): string | null {
-  const marker = [key, ...members.map((member) => `${key}:${member}`)].find((name) => MIGRATION_MARKER.test(name));
-  return marker === undefined ? null : `a migration (judging by the name ${JSON.stringify(marker.slice(0, 100))})`;
+export const quoteKey = (key: string): string => JSON.stringify(Buffer.from(key.slice(0, 200), 'latin1').toString());
+
+/** Returns null unless the key is a log of migrations. The backlog does not show which other writes belong to a migration. */
+export const describeMigration = (side: 'loser' | 'winner', key: string): string | null =>
+  MIGRATION_LOG.test(key)
+    ? `the ${side} wrote ${quoteKey(key)}, which may record a migration: if it does not, name it with --except`
+    : null;
+
+/** The pattern under which the dry run lists a key, such as `user:*:cart` for `user:7:cart`, and `lock:*` for `lock:billing`. */
+export function patternOf(key: Buffer): string {
+  const text = key.toString('latin1');
+  const separator = /[:/|#]/.exec(text)?.[0] ?? /[._-]/.exec(text)?.[0];
+  if (separator === undefined) return /^[a-z]{1,30}$/i.test(text) ? text : `${/^[a-z]{3,30}(?=\d+$)/i.exec(text)?.[0] ?? ''}*`;
+  const parts = text.split(separator).map((part) => (/^([a-z][a-z_.-]{0,30}\d?)?$/i.test(part) ? part : '*'));
+  if (!parts.includes('*')) parts[parts.length - 1] = '*';
+  const kept = parts.length > LONGEST_PATTERN ? [...parts.slice(0, LONGEST_PATTERN - 1), '*'] : parts;
+  return kept.join(separator).replace(/\*(.\*)+/, '*');
+}
+
+/** A key that the winner has written, and an entity of that write. Every key also has an entry with an empty entity. */
+export type EntityWrite = readonly [key: string, entity: string];
+
+export function listEntityWrites(command: Command, key: Buffer): readonly EntityWrite[] {
+  const names = listNames(command, key);
+  const found = findEntitiesOfWrite(names);
+  return ['', ...found, ...(found.some(isNumber) ? [ANY_NUMBER] : [])].map((entity) => [names[0] as string, entity]);
+}
+
+/** The entities that the winner has written, apart from those in keys that the filter leaves out. */
+export class WinnerEntities {
+  readonly #filter: Filter;
+  readonly #firstKeys = new Map<string, string>();
+  #migration: string | null = null;
+
+  constructor(filter: Filter, writes: Iterable<EntityWrite> = []) {
+    this.#filter = filter;
+    for (const write of writes) this.add(write);
+  }
+
+  /** An earlier release recorded no key. */
+  add([key, entity]: readonly [key: string | null, entity: string]): void {
+    const exclusion = key === null ? null : this.#filter.exclusionOfKey(key);
+    if (exclusion !== '--except') this.#migration ??= describeMigration('winner', key ?? '');
+    if (exclusion === null && !this.#firstKeys.has(entity)) this.#firstKeys.set(entity, key ?? entity);
+  }
+
+  /** Returns why a group with these references is held back, or null. */
+  findShared(references: Iterable<string>): string | null {
+    const shared = [...references].find((name) => this.#firstKeys.has(name));
+    if (this.#migration !== null || shared === undefined) return this.#migration;
+    return `${SAME_ENTITY}: ${quoteKey(shared)}, in ${quoteKey(this.#firstKeys.get(shared) as string)}`;
+  }
 }

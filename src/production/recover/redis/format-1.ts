@@ -1,42 +1,19 @@
 /** Adds what a save in format 1 did not record: the ids that link its groups, and whether a client of the loser waited for replicas. */
 import { dirname, join } from 'node:path';
 import { redisServersAt } from '../../watch/index.ts';
-import { linesIn } from '../json-lines.ts';
 import type { ReapplyRequest } from '../saved-recovery.ts';
 import { ServerError } from '../step.ts';
 import type { Transaction } from './commands.ts';
-import { linkDependencies } from './dependencies.ts';
+import { findAllocations, linkDependencies } from './dependencies.ts';
+import { COMMANDS_FILE, readTransactions } from './evidence.ts';
 import { GroupReader, type SavedGroup } from './group-file.ts';
-import { type Group, Groups } from './groups.ts';
+import { type Group, Groups, type KeyedWrite } from './groups.ts';
 import { KeyFinder } from './keys.ts';
 import { UNACKNOWLEDGED } from './reasons.ts';
 import type { Point } from './saved-point.ts';
 import { Server } from './server.ts';
 
-interface Line {
-  readonly transaction: number;
-  readonly database: number | null;
-  readonly command: readonly (string | { readonly base64: string })[];
-}
-
 const WAITS_UNKNOWN = `${UNACKNOWLEDGED}: an earlier release saved it, and the statistics of the loser do not rule out WAIT or WAITAOF; if your clients use neither, add --acknowledged`;
-
-async function* readTransactions(path: string): AsyncGenerator<Transaction> {
-  let writes: Transaction[number][] = [];
-  let number = 1;
-  for await (const { transaction, database, command } of linesIn<Line>(path)) {
-    if (transaction !== number) {
-      yield writes;
-      writes = [];
-      number = transaction;
-    }
-    writes.push({
-      database,
-      command: command.map((word) => (typeof word === 'string' ? Buffer.from(word) : Buffer.from(word.base64, 'base64'))),
-    });
-  }
-  if (writes.length > 0) yield writes;
-}
 
 async function mayHaveWaited({ folder: { journal }, options }: ReapplyRequest, node: string): Promise<boolean> {
   const address = journal.recall<{ readonly [node: string]: string }>('addresses')?.[node];
@@ -71,7 +48,7 @@ async function prepareUpgrade(
   await GroupReader.read(path, async (_, reader) => {
     for await (const group of reader.groups()) saved.push(group);
   });
-  const transactions = (): AsyncIterable<Transaction> => readTransactions(join(dirname(path), 'commands.jsonl'));
+  const transactions = (): AsyncIterable<Transaction> => readTransactions(join(dirname(path), COMMANDS_FILE));
   const sorter = new Groups(new KeyFinder(winner), saved[0]?.databases ?? []);
   for await (const transaction of transactions()) {
     progress();
@@ -85,10 +62,9 @@ async function prepareUpgrade(
     const key = sorter.keyAt(one);
     if (key !== undefined) key.atFork = one.winner.type === 'none' ? 'absent' : 'present';
   }
-  const junctions = await linkDependencies(groups, () => sorter.keyedWrites(transactions(), byTransaction, progress), {
-    read: async () => undefined,
-    refresh: async () => undefined,
-  });
+  const writes = (): AsyncIterable<KeyedWrite> => sorter.keyedWrites(transactions(), byTransaction, progress);
+  const allocations = await findAllocations(writes(), { read: async () => undefined, refresh: async () => undefined });
+  const junctions = await linkDependencies(groups, writes(), allocations);
   const needsOf = (group: Group | undefined): number[] => [...(group?.needs ?? [])].map(({ number }) => number);
   let emitted = 0;
   return (group) => {
@@ -98,7 +74,7 @@ async function prepareUpgrade(
       needs.reduce((end, number) => Math.max(end, number - groups.length), emitted),
     );
     emitted += due.length;
-    const added = due.map((junction) => ({ ...junction, databases: [], keys: [], references: [], needs: needsOf(junction) }));
+    const added = due.map((junction) => ({ ...junction, databases: [], keys: [], references: [], bits: [], needs: needsOf(junction) }));
     return [...added, { ...group, needs, references: [...(groups[group.number - 1]?.references ?? [])] }];
   };
 }

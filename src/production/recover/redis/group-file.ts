@@ -1,11 +1,14 @@
 /**
- * The file from which `reapply` works, format 2: arrays of binary strings, as in Redis' protocol. `SAVE json` comes first. Each
- * `GROUP json` is followed by the records `VALUE index name arguments`: the commands, without their key, that build the last value of
- * the group's key with that index. Commands would not do: one may take long, or hold a deadline that a later one had extended.
- * A group follows the groups that it needs. Format 1 has no `needs`.
+ * The file from which `reapply` works, format 3: arrays of binary strings, as in Redis' protocol. `SAVE json` comes first, and then a
+ * `GROUP json` for each group, after the groups that it needs. The file of values has the commands, without their key, that build each
+ * key's last value. The loser's own commands would not do: one may take long, or hold a deadline that a later one had extended.
+ * In formats 1 and 2, each group is followed by those commands, as `VALUE index name arguments`. Format 1 has no `needs`.
  */
 import { createReadStream } from 'node:fs';
+import { type FileHandle, open } from 'node:fs/promises';
+import { dirname, join } from 'node:path';
 import { LightconeError } from '../../../base/core/index.ts';
+import type { PlaceCount } from '../filter.ts';
 import type { FileWriter } from '../saved-files.ts';
 import { type Command, CommandParser, encoded, NotCommands } from './commands.ts';
 import { findEntities } from './entities.ts';
@@ -15,8 +18,9 @@ import type { Place } from './keys.ts';
 import type { Piece } from './large-values.ts';
 import type { StreamPosition } from './winner-writes.ts';
 
-export const GROUP_FILE = 'groups.bin';
-const VERSION = 2;
+export const [GROUP_FILE, VALUES_FILE] = ['groups.bin', 'values.bin'] as const;
+const VERSION = 3;
+const READ_BYTES = 1 << 20;
 
 export interface SaveHeader {
   /** Names this save in the keys that `reapply` writes. */
@@ -31,6 +35,7 @@ export interface SaveHeader {
 export interface SavedKey extends Place {
   readonly winner: KeyState;
   readonly loser: KeyState;
+  readonly values?: readonly [from: number, to: number] | undefined;
 }
 
 export interface SavedGroup {
@@ -45,6 +50,11 @@ export interface SavedGroup {
   readonly needs?: readonly number[];
   /** The ids and words in its keys and values. For a save of an earlier release, the reader takes them from the keys. */
   readonly references: readonly string[];
+  readonly places?: readonly PlaceCount[];
+  /** The transactions that also wrote a key which is left out. */
+  readonly cut?: readonly number[] | undefined;
+  /** The bits that it sets in the winner's marker. Before format 3, its number is its only bit. */
+  readonly bits: readonly number[];
 }
 
 export type Value = readonly [index: number, piece: Piece];
@@ -64,11 +74,15 @@ export const writeHeader = (file: FileWriter, header: SaveHeader): void =>
   file.write(encoded(['SAVE', JSON.stringify({ version: VERSION, ...header })]));
 
 export function writeGroup(file: FileWriter, group: SavedGroup): void {
-  const keys = group.keys.map(({ database, key, winner, loser }) => ({ database, key: key.toString('base64'), winner, loser }));
+  const keys = group.keys.map(({ database, key, winner, loser, values }) => ({
+    database,
+    key: key.toString('base64'),
+    winner,
+    loser,
+    values,
+  }));
   file.write(encoded(['GROUP', JSON.stringify({ ...group, keys })]));
 }
-
-export const writeValue = (file: FileWriter, [index, piece]: Value): void => file.write(encoded(['VALUE', index, ...piece]));
 
 async function* recordsIn(path: string): AsyncGenerator<Command, undefined> {
   const parser = new CommandParser();
@@ -78,10 +92,13 @@ async function* recordsIn(path: string): AsyncGenerator<Command, undefined> {
 
 export class GroupReader {
   readonly #records: AsyncGenerator<Command, undefined>;
+  readonly #valuesPath: string;
+  #values: FileHandle | undefined;
   #next: Command | undefined;
 
   private constructor(path: string) {
     this.#records = recordsIn(path);
+    this.#valuesPath = join(dirname(path), VALUES_FILE);
   }
 
   /** Throws LC_FILE for a file of a later release. */
@@ -90,11 +107,12 @@ export class GroupReader {
     try {
       await reader.#advance();
       const { version, ...header } = JSON.parse(String((await reader.#advance())?.[1])) as SaveHeader & { readonly version: number };
-      if (version !== 1 && version !== VERSION)
+      if (![1, 2, VERSION].includes(version))
         throw new LightconeError('LC_FILE', `${path} has version ${version}, not ${VERSION}: update lightcone`, { path });
       return await work(header, reader, version);
     } finally {
       await reader.#records.return(undefined);
+      await reader.#values?.close();
     }
   }
 
@@ -110,12 +128,19 @@ export class GroupReader {
       if (String(record[0]) !== 'GROUP') continue;
       const group = JSON.parse(String(record[1])) as SavedGroup;
       const keys = group.keys.map((one) => ({ ...one, key: Buffer.from(String(one.key), 'base64') }));
-      yield { ...group, keys, references: group.references ?? keys.flatMap(({ key }) => [...findReferences(key.toString('latin1'))]) };
+      const references = group.references ?? keys.flatMap(({ key }) => [...findReferences(key.toString('latin1'))]);
+      yield { ...group, keys, references, bits: group.bits ?? [group.number] };
     }
   }
 
-  /** The values of the group that was read last. */
-  async *values(): AsyncGenerator<Value> {
+  /** Before format 3, the group must be the one that was read last. */
+  async *values({ keys }: SavedGroup): AsyncGenerator<Value> {
+    for (const [index, { values: [from, to] = [0, 0] }] of keys.entries())
+      for (let [at, parser] = [from, new CommandParser()]; at < to; at += READ_BYTES) {
+        this.#values ??= await open(this.#valuesPath);
+        const { buffer } = await this.#values.read({ buffer: Buffer.alloc(Math.min(READ_BYTES, to - at)), position: at });
+        for (const [name, ...args] of parser.push(buffer)) yield [index, [String(name), ...args]];
+      }
     while (String(this.#next?.[0]) === 'VALUE') {
       const [, index, name, ...args] = (await this.#advance()) as Command;
       yield [Number(String(index)), [String(name), ...args]];

@@ -1,7 +1,7 @@
 /**
  * Puts a small group back in one script, for `reapply` and for the file that `redis-cli --pipe` reads. Redis takes nothing back after
- * an error, so the values are first restored under temporary keys. The script also sets the group's bit in a marker, and a group whose
- * bit is set is never put back again.
+ * an error, so the values are first restored under temporary keys. The script also sets the group's bits in a marker, and a group
+ * with such a bit is never put back again.
  */
 import { hash } from 'node:crypto';
 import type { FileWriter } from '../saved-files.ts';
@@ -19,10 +19,12 @@ const LARGEST_FILE = 64 << 20;
 /** In database 0. */
 export const markerOf = (id: string): string => `lightcone:reapplied:${id}`;
 
-/** The arguments are the marker, the group, the mode, the groups that it needs, and nine for each key. */
-export const SCRIPT = `${STATE_FUNCTIONS}local marker, group = ARGV[1], ARGV[2]
+/** The arguments are the marker, the group's bits, the mode, the groups that it needs, and nine for each key. */
+export const SCRIPT = `${STATE_FUNCTIONS}local marker, bits = ARGV[1], ARGV[2]
 redis.call('SELECT', 0)
-if redis.call('GETBIT', marker, group) == 1 then return redis.status_reply('earlier') end
+for bit in bits:gmatch('%d+') do
+  if redis.call('GETBIT', marker, bit) == 1 then return redis.status_reply('earlier') end
+end
 local function skipped(reason, key)
   return redis.error_reply('${SKIPPED}' .. reason .. string.format('%q', key.name:sub(1, 200)):gsub('%c', ' '))
 end
@@ -74,8 +76,10 @@ end
 redis.call('SELECT', 0)
 -- Before Redis 7, the only way to learn of a missing right is to try the command.
 redis.call('UNLINK', marker .. ':staged')
-local reply = redis.pcall('SETBIT', marker, group, 1)
-if failed(reply) then return giveUp(reply) end
+for bit in bits:gmatch('%d+') do
+  local reply = redis.pcall('SETBIT', marker, bit, 1)
+  if failed(reply) then return giveUp(reply) end
+end
 for _, key in ipairs(keys) do
   redis.call('SELECT', key.database)
   if key.action == 'set' then redis.call('RENAME', key.staged, key.name) else redis.call('UNLINK', key.name) end
@@ -97,12 +101,12 @@ export async function scriptCall(
   needs: readonly number[] = [],
 ): Promise<readonly Word[]> {
   const values = new Map<number, Word | undefined>();
-  for await (const [index, [, , payload]] of reader.values()) values.set(index, payload);
+  for await (const [index, [, , payload]] of reader.values(group)) values.set(index, payload);
   const args = group.keys.flatMap((one, index) => {
     const { type, length, digest, deadline } = one.winner;
     return [one.database, one.key, type, length, digest ?? '', deadline, actionOf(one), one.loser.deadline, values.get(index) ?? ''];
   });
-  return ['EVALSHA', SCRIPT_HASH, 0, markerOf(id), group.number, mode, needs.join(' '), ...args];
+  return ['EVALSHA', SCRIPT_HASH, 0, markerOf(id), group.bits.join(' '), mode, needs.join(' '), ...args];
 }
 
 /** Returns how many transactions the file puts back, and how many it leaves to `reapply`. */

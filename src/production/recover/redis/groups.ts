@@ -2,8 +2,10 @@
  * Sorts the loser's transactions into groups that share no key. Only a key's last value can be saved, so a group is put back whole or
  * not at all. A command's source keys count too. What a script or a client only read is not in the stream, and links nothing.
  */
+import { getOrCreate } from '../../../base/core/index.ts';
+import { describeCut, type Exclusion, LEFT_OUT } from '../filter.ts';
 import { type Command, nameOf, type Transaction } from './commands.ts';
-import { describeMigration, listNames } from './entities.ts';
+import { describeMigration, quoteKey } from './entities.ts';
 import type { KeyState } from './key-state.ts';
 import type { KeyFinder, Place } from './keys.ts';
 
@@ -14,10 +16,20 @@ export interface GroupKey extends Place {
   wasDeleted: boolean;
   /** Whether the loser's first command shows that the key existed at the fork. */
   readonly wasPresent: boolean;
+  /** Whether any command gave it a deadline, and whether any was an increment. */
+  hadDeadline?: boolean;
+  wasIncremented?: boolean;
+  /** Whether the last command was SETNX or SET NX. The backlog drops NX from a SET with a deadline. */
+  wasSetIfAbsent?: boolean;
+  leftOutBy?: Exclusion | null;
+  /** Its bit in the winner's marker. It is the same under every filter. */
+  bit?: number;
+  /** Where the commands that build its last value begin and end in the file of values. */
+  values?: readonly [from: number, to: number] | undefined;
   /** Known only if the winner has not written the key. */
   atFork?: 'present' | 'absent' | undefined;
   conflict: string | null;
-  /** What the sides held at the save. They are read only if the group may be put back. */
+  /** What the sides held at the save. They are not read for a key in conflict. */
   winner?: KeyState;
   loser?: KeyState;
 }
@@ -27,6 +39,9 @@ export interface Group {
   number: number;
   readonly transactions: number[];
   readonly keys: GroupKey[];
+  /** The left-out keys that its transactions wrote first, and the transactions that wrote both kinds of keys. */
+  leftOut?: GroupKey[];
+  cut?: number[];
   writes: number;
   /** Why it is held back, if none of its keys is in conflict. */
   reason: string | null;
@@ -49,7 +64,20 @@ const NEEDS_KEY = /^(P?EXPIRE(AT)?|PERSIST|[LR]POP|ZPOPM..|[LSZ]REM|[HX]DEL|LSET
 
 const idOf = ({ database, key }: Place): string => `${database} ${key.toString('latin1')}`;
 
-export const reasonOf = ({ keys, reason }: Group): string | null => keys.find(({ conflict }) => conflict !== null)?.conflict ?? reason;
+export function reasonOf({ keys, reason }: Group): string | null {
+  const key = keys.find(({ conflict }) => conflict !== null);
+  return key === undefined ? reason : `${key.conflict}: ${quoteKey(key.key.toString('latin1'))}`;
+}
+
+function noteCommand(key: GroupKey, command: Command): void {
+  const name = nameOf(command);
+  const options = name === 'SET' ? command.slice(3).join(' ') : '';
+  key.command = name;
+  key.wasDeleted ||= name === 'DEL' || name === 'UNLINK';
+  key.hadDeadline ||= /^P?(EXPIRE(AT)?|SETEX)$/.test(name) || /\b[EP]X/i.test(options);
+  key.wasIncremented ||= /INCR|DECR/.test(name);
+  key.wasSetIfAbsent = /^M?SETNX$/.test(name) || /\bNX/i.test(options);
+}
 
 export const namesIn = (transaction: Transaction): string => [...new Set(transaction.map(({ command }) => nameOf(command)))].join(' and ');
 
@@ -58,14 +86,20 @@ export class Groups {
   doubt: string | null = null;
   readonly #finder: KeyFinder;
   readonly #databases: readonly number[];
-  readonly #keys = new Map<string, { readonly key: GroupKey; readonly transaction: number }>();
+  readonly #keys: Map<string, GroupKey>;
+  readonly #firstWriters = new Map<GroupKey, number>();
+  /** By transaction, one of its left-out keys. */
+  readonly #leftOutKeys = new Map<number, GroupKey>();
+  readonly #withChosenKeys = new Set<number>();
+  readonly #sources = new Map<GroupKey, Group>();
   /** By transaction, from 0. The parents form a union-find forest, whose roots are the first transactions of their groups. */
   readonly #parents: number[] = [];
   readonly #writes: number[] = [];
   readonly #withFunctions = new Set<number>();
 
   /** A command whose database is unknown counts for each of `databases`. Where it did not run, both sides are equal. */
-  constructor(finder: KeyFinder, databases: readonly number[]) {
+  constructor(finder: KeyFinder, databases: readonly number[], known: readonly GroupKey[] = []) {
+    this.#keys = new Map(known.map((key) => [idOf(key), key]));
     this.#finder = finder;
     this.#databases = databases;
   }
@@ -77,21 +111,25 @@ export class Groups {
     return at;
   }
 
-  #link(transaction: number, database: number, key: Buffer, command: string): void {
-    const id = idOf({ database, key });
-    const known = this.#keys.get(id);
-    const wasDeleted = command === 'DEL' || command === 'UNLINK';
-    if (known === undefined) {
-      // The key is copied, because it is a part of a larger buffer.
-      this.#keys.set(id, {
-        key: { database, key: Buffer.from(key), command, wasDeleted, wasPresent: NEEDS_KEY.test(command), conflict: null },
-        transaction,
-      });
+  #link(transaction: number, database: number, name: Buffer, command: Command): void {
+    const key = getOrCreate(this.#keys, idOf({ database, key: name }), () => ({
+      database,
+      // The name is copied, because it is a part of a larger buffer.
+      key: Buffer.from(name),
+      command: '',
+      wasDeleted: false,
+      wasPresent: NEEDS_KEY.test(nameOf(command)),
+      conflict: null,
+    }));
+    noteCommand(key, command);
+    if (!this.#firstWriters.has(key) && key.leftOutBy !== '--except') this.doubt ??= describeMigration('loser', name.toString('latin1'));
+    const first = getOrCreate(this.#firstWriters, key, () => transaction);
+    if (key.leftOutBy != null) {
+      this.#leftOutKeys.set(transaction, key);
       return;
     }
-    known.key.command = command;
-    known.key.wasDeleted ||= wasDeleted;
-    const [a, b] = [this.#rootOf(known.transaction), this.#rootOf(transaction)];
+    this.#withChosenKeys.add(transaction);
+    const [a, b] = [this.#rootOf(first), this.#rootOf(transaction)];
     this.#parents[Math.max(a, b)] = Math.min(a, b);
   }
 
@@ -104,15 +142,13 @@ export class Groups {
       if (name === 'FUNCTION') this.#withFunctions.add(index);
       if (places === null) this.doubt ??= `the loser ran ${namesIn(transaction)}, which may touch any key`;
       for (const { database, key } of places ?? []) {
-        const migration = describeMigration(listNames(write.command, key));
-        if (migration !== null) this.doubt ??= `the loser ran ${migration}, which may touch any key`;
-        for (const one of database === null ? this.#databases : [database]) this.#link(index, one, key, name);
+        for (const one of database === null ? this.#databases : [database]) this.#link(index, one, key, write.command);
       }
     }
   }
 
   /** The groups in the order of their first transactions, and the group of each transaction. */
-  settle(): readonly [groups: readonly Group[], byTransaction: readonly Group[]] {
+  settle(isPartial = false): readonly [groups: readonly Group[], byTransaction: readonly Group[]] {
     const [groups, byTransaction]: [Group[], Group[]] = [[], []];
     for (const [index, writes] of this.#writes.entries()) {
       const group = byTransaction[this.#rootOf(index)] ?? {
@@ -125,14 +161,32 @@ export class Groups {
       if (group.transactions.push(index + 1) === 1) groups.push(group);
       group.writes += writes;
       if (this.#withFunctions.has(index)) group.reason = 'functions are not reapplied: load them yourself';
+      const leftOut = this.#leftOutKeys.get(index);
+      if (leftOut !== undefined && !this.#withChosenKeys.has(index)) group.reason = LEFT_OUT;
+      else if (leftOut !== undefined) {
+        group.cut ??= [];
+        group.cut.push(index + 1);
+        if (!isPartial) group.reason ??= describeCut(quoteKey(leftOut.key.toString('latin1')));
+      }
       byTransaction.push(group);
     }
-    for (const { key, transaction } of this.#keys.values()) byTransaction[transaction]?.keys.push(key);
+    for (const [key, transaction] of this.#firstWriters) {
+      const group = byTransaction[transaction] as Group;
+      if (key.leftOutBy != null) group.leftOut ??= [];
+      (key.leftOutBy == null ? group.keys : group.leftOut)?.push(key);
+    }
     return [groups, byTransaction];
   }
 
   keyAt(place: Place): GroupKey | undefined {
-    return this.#keys.get(idOf(place))?.key;
+    return this.#keys.get(idOf(place));
+  }
+
+  /** Gives each of these left-out keys a held group without transactions, which the writes with its ids then need. */
+  addSources(keys: readonly GroupKey[]): readonly Group[] {
+    return keys.map((key) =>
+      getOrCreate(this.#sources, key, () => ({ number: 0, transactions: [], keys: [key], writes: 0, reason: LEFT_OUT })),
+    );
   }
 
   /** Goes through the transactions that were added again, and finds the group and the keys of each write. */
@@ -148,7 +202,9 @@ export class Groups {
         const keys = ((await this.#finder.placesOf(write)) ?? []).flatMap(({ database, key }) =>
           (database === null ? this.#databases : [database]).flatMap((one) => this.keyAt({ database: one, key }) ?? []),
         );
-        yield { transaction, group: byTransaction[transaction] as Group, command: write.command, keys };
+        const [{ command }, chosen] = [write, keys.filter(({ leftOutBy }) => leftOutBy == null)];
+        for (const group of keys.flatMap((key) => this.#sources.get(key) ?? [])) yield { transaction, group, command, keys: group.keys };
+        if (chosen.length > 0) yield { transaction, group: byTransaction[transaction] as Group, command, keys: chosen };
       }
       transaction++;
     }

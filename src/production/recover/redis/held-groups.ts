@@ -55,7 +55,8 @@ async function preview(link: Link, { database, key }: Place): Promise<ShownWrite
   return { type, length: String(length), ...expires, ...Object.fromEntries(fieldsOf(type, itemsOf(elements))) };
 }
 
-export async function heldGroup({ transactions, keys }: Group, reason: string, loser: Link, winner: Link): Promise<HeldTransaction> {
+export async function heldGroup(group: Group, reason: string, loser: Link, winner: Link): Promise<HeldTransaction> {
+  const [{ transactions }, keys] = [group, [...group.keys, ...(group.leftOut ?? [])]];
   const writes: ShownWrite[] = [];
   for (const one of keys.toSorted((a, b) => Number(a.conflict === null) - Number(b.conflict === null)).slice(0, SHOWN_WRITES)) {
     const sides = { loser: await preview(loser, one), winner: await preview(winner, one) };

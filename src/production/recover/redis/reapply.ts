@@ -4,13 +4,18 @@ import { appendFileSync, existsSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { RespError } from '../../../clusters/adapters/index.ts';
 import { redisServersAt } from '../../watch/index.ts';
-import { OWNER_ONLY, onDisk } from '../saved-files.ts';
-import type { ReapplyRequest } from '../saved-recovery.ts';
+import { countPlaces, type Filter, filterWholeGroup } from '../filter.ts';
+import { EVIDENCE_FILE, OWNER_ONLY, onDisk, readEvidence } from '../saved-files.ts';
+import { classifyOutcome, PARTLY_EARLIER, type ReapplyRequest } from '../saved-recovery.ts';
 import { refusal } from '../situation.ts';
 import { useCheckpoints } from './checkpoints.ts';
+import type { Transaction } from './commands.ts';
+import { patternOf } from './entities.ts';
+import { COMMANDS_FILE, type Evidence, isClaim, makeGroups, readTransactions, savedGroupOf } from './evidence.ts';
 import { upgradeGroups } from './format-1.ts';
 import { GROUP_FILE, GroupReader, needsBacklog, type SavedGroup, type SaveHeader } from './group-file.ts';
 import { fitsScript, markerOf, SCRIPT, SKIPPED, scriptCall } from './group-script.ts';
+import { KeyFinder } from './keys.ts';
 import { Link } from './link.ts';
 import { lockAt } from './lock.ts';
 import { CHANGED, causeOf, MAY_REVIVE, NEEDS_HELD_ID } from './reasons.ts';
@@ -34,7 +39,10 @@ async function checkCluster({ folder, options }: ReapplyRequest, server: Server,
     );
 }
 
-/** The numbers of the groups that were put back. The winner's marker may be evicted or deleted, so they are also kept in a file. */
+const LOST_MARKER =
+  'it was put back earlier, but the winner has lost its marker, and perhaps these writes; if a failover has lost them, remove reapplied.txt';
+
+/** The bits of the groups that were put back. The winner's marker may be evicted or deleted, so they are also kept in a file. */
 class AppliedGroups {
   readonly #path: string;
   readonly #marker: Buffer;
@@ -48,18 +56,15 @@ class AppliedGroups {
   }
 
   /** Null: it was not put back. */
-  verdictOn({ number }: SavedGroup): Verdict | null {
-    if (((this.#marker[number >> 3] ?? 0) & (0x80 >> (number & 7))) !== 0) return ['earlier', null];
-    return this.#noted.has(String(number))
-      ? [
-          'skipped',
-          'it was put back earlier, but the winner has lost its marker, and perhaps these writes; if a failover has lost them, remove reapplied.txt',
-        ]
-      : null;
+  verdictOn({ bits }: SavedGroup): Verdict | null {
+    const set = bits.filter((bit) => ((this.#marker[bit >> 3] ?? 0) & (0x80 >> (bit & 7))) !== 0);
+    if (set.length > 0) return set.length === bits.length ? ['earlier', null] : ['skipped', PARTLY_EARLIER];
+    return bits.some((bit) => this.#noted.has(String(bit))) ? ['skipped', LOST_MARKER] : null;
   }
 
-  note({ number }: SavedGroup): void {
-    if (!this.#noted.has(String(number))) onDisk(this.#path, () => appendFileSync(this.#path, `${number}\n`, { mode: OWNER_ONLY }));
+  note({ bits }: SavedGroup): void {
+    const lines = bits.flatMap((bit) => (this.#noted.has(String(bit)) ? [] : `${bit}\n`));
+    if (lines.length > 0) onDisk(this.#path, () => appendFileSync(this.#path, lines.join(''), { mode: OWNER_ONLY }));
   }
 }
 
@@ -74,7 +79,7 @@ function conflictSinceSave(writes: WinnerWrites, group: SavedGroup): Verdict | n
   if (writes.sweeping !== null) return ['skipped', `the winner has run ${writes.sweeping} since the save, which may touch any key`];
   const changed = group.keys.find((key) => writes.has(key));
   if (changed !== undefined) return ['skipped', `${CHANGED}: ${quoted(changed)}`];
-  const shared = writes.findSharedEntity(group.references);
+  const shared = writes.entities.findShared(group.references);
   if (shared !== null) return ['skipped', shared];
   return writes.hasGap && needsBacklog(group) ? ['skipped', `${MAY_REVIVE}, which its backlog no longer reaches`] : null;
 }
@@ -113,29 +118,68 @@ class Room {
   }
 }
 
-async function reapplySave(request: ReapplyRequest, server: Server, link: Link, node: string, path: string): Promise<void> {
-  const { isDryRun } = request;
-  let done = 0;
-  const progress = (): void => request.progress(`${isDryRun ? 'checking' : 'putting back'} the writes of ${node}: group ${done + 1}`);
-  const [writes, applied] = await GroupReader.read(path, async (header, reader) => {
+function filterEarlierGroup(group: SavedGroup, filter: Filter): SavedGroup {
+  const places = countPlaces(
+    group.keys.map((one) => [patternOf(one.key), filter.exclusionOfKey(one.key.toString('latin1'), isClaim(one))]),
+  );
+  return { ...group, places, reason: group.reason ?? filterWholeGroup(places) };
+}
+
+/** One save, with what the winner has written since. */
+interface Prepared {
+  readonly node: string;
+  readonly path: string;
+  readonly version: number;
+  /** Null: the groups of the file hold. */
+  readonly regrouped: readonly SavedGroup[] | null;
+  readonly writes: WinnerWrites;
+  readonly applied: AppliedGroups;
+}
+
+function prepare(request: ReapplyRequest, server: Server, link: Link, node: string, path: string): Promise<Prepared> {
+  const { filter } = request;
+  const progress = (): void => request.progress(`reading the writes of ${node}`);
+  return GroupReader.read(path, async (header, reader, version) => {
     const [, marker] = await link.callAll([
       ['SELECT', 0],
       ['GET', markerOf(header.id)],
     ]);
     await checkCluster(request, server, header, marker !== null);
-    const since = new WinnerWrites(server, header.position, markerOf(header.id));
-    for await (const { keys } of reader.groups()) since.track(keys);
-    return [since, new AppliedGroups(path, marker as Buffer | null)] as const;
+    const writes = new WinnerWrites(server, header.position, markerOf(header.id), filter);
+    // The checkpoints serve every later filter, so they cover all keys.
+    const evidence = version < 3 ? null : readEvidence<Evidence>(join(dirname(path), EVIDENCE_FILE));
+    if (evidence === null) for await (const { keys } of reader.groups()) writes.track(keys);
+    else writes.track(evidence.keys);
+    useCheckpoints(path, writes, await server.info(), request.isDryRun);
+    await writes.catchUp(progress);
+    const commands = (): AsyncIterable<Transaction> => readTransactions(join(dirname(path), COMMANDS_FILE));
+    const [groups] =
+      evidence === null || filter.isDefault ? [] : await makeGroups(evidence, filter, new KeyFinder(server), commands, progress);
+    return {
+      node,
+      path,
+      version,
+      regrouped: groups?.map(savedGroupOf) ?? null,
+      writes,
+      applied: new AppliedGroups(path, marker as Buffer | null),
+    };
   });
+}
+
+async function reapplySave(request: ReapplyRequest, server: Server, link: Link, prepared: Prepared): Promise<void> {
+  const [{ isDryRun, filter }, { node, path, version, regrouped, writes, applied }] = [request, prepared];
+  let done = 0;
+  const progress = (): void => request.progress(`${isDryRun ? 'checking' : 'putting back'} the writes of ${node}: group ${done + 1}`);
   await link.call(['SCRIPT', 'LOAD', SCRIPT]);
   const room = new Room(server);
   const states = new Map<number, Verdict[0]>();
-  useCheckpoints(path, writes, await server.info(), isDryRun);
   // An interruption must not stop the removal of temporary keys, so this reports no progress.
   if (!isDryRun) link.afterSend = (bytes) => writes.catchUpIfDue(() => undefined, bytes);
-  await GroupReader.read(path, async ({ id }, reader, version) => {
-    for await (const group of version === 1 ? upgradeGroups(request, server, node, path, reader.groups()) : reader.groups()) {
+  await GroupReader.read(path, async ({ id }, reader) => {
+    for await (const saved of regrouped ??
+      (version === 1 ? upgradeGroups(request, server, node, path, reader.groups()) : reader.groups())) {
       progress();
+      const group = version < 3 ? filterEarlierGroup(saved, filter) : saved;
       if (group.transactions.length === 0) {
         states.set(group.number, checkNeeds(group, states)?.[0] ?? 'applied');
         continue;
@@ -160,9 +204,9 @@ async function reapplySave(request: ReapplyRequest, server: Server, link: Link, 
         group: number,
         transactions,
         writes: group.writes,
-        state,
-        reason,
-        cause: state === 'skipped' ? causeOf(reason ?? '') : undefined,
+        ...classifyOutcome(state, reason, causeOf),
+        places: group.places,
+        cut: group.cut,
       });
       done++;
     }
@@ -187,16 +231,19 @@ export async function reapplyRedis(request: ReapplyRequest): Promise<void> {
   try {
     await checkPrimary(server, isDryRun);
     if (!isDryRun) await lockAt(server, 'reapply');
-    const histories = new Set<string>();
+    const histories = new Map<string, Prepared>();
     for (const { node, files } of saves.toReversed()) {
       const file = files.find(({ path }) => path.endsWith(`/${GROUP_FILE}`));
       if (file === undefined) continue;
       const path = folder.files.path(file.path);
       // A later save of the same history has all the transactions of an earlier one, and later values.
       const history = await GroupReader.read(path, async ({ losingHistory }) => `${node} ${losingHistory}`);
-      if (!histories.has(history)) await Link.use(server, (link) => reapplySave(request, server, link, node, path));
-      histories.add(history);
+      if (!histories.has(history)) histories.set(history, await Link.use(server, (link) => prepare(request, server, link, node, path)));
     }
+    // An earlier release did not record the keys of the groups that it held back.
+    if (histories.size > 0 && [...histories.values()].every(({ version }) => version >= 3))
+      request.filter.checkPatterns('key that either side has written since the fork');
+    for (const prepared of histories.values()) await Link.use(server, (link) => reapplySave(request, server, link, prepared));
   } finally {
     server.close();
   }

@@ -3,32 +3,33 @@ import { isUtf8 } from 'node:buffer';
 import { randomBytes } from 'node:crypto';
 import { createReadStream } from 'node:fs';
 import type { Fork } from '../../watch/index.ts';
-import type { FileWriter } from '../saved-files.ts';
+import { Filter } from '../filter.ts';
+import { type FileWriter, writeEvidence } from '../saved-files.ts';
 import type { SavedWrites, StepContext } from '../step.ts';
 import type { Tally } from '../tally.ts';
-import { selectedAfter, type Transaction, transactionsIn } from './commands.ts';
-import { findConflicts, holdWritten } from './conflicts.ts';
-import { linkDependencies } from './dependencies.ts';
-import { actionOf, GROUP_FILE, type SavedKey, type SaveHeader, writeGroup, writeHeader, writeValue } from './group-file.ts';
-import { orderGroups } from './group-order.ts';
+import { encoded, selectedAfter, type Transaction, transactionsIn } from './commands.ts';
+import { markWritten, readStates } from './conflicts.ts';
+import type { Allocation } from './counters.ts';
+import { findAllocations } from './dependencies.ts';
+import type { EntityWrite } from './entities.ts';
+import { COMMANDS_FILE, type Evidence, makeGroups, savedGroupOf } from './evidence.ts';
+import { actionOf, GROUP_FILE, type SavedKey, type SaveHeader, VALUES_FILE, writeGroup, writeHeader } from './group-file.ts';
 import { writeReapplyFile } from './group-script.ts';
-import { type Group, type GroupKey, Groups, type KeyedWrite, reasonOf } from './groups.ts';
+import { type Group, type GroupKey, Groups, type KeyedWrite } from './groups.ts';
 import { heldGroup } from './held-groups.ts';
 import { KeyFinder } from './keys.ts';
 import { readLargeValue } from './large-values.ts';
 import { Link } from './link.ts';
-import { UNACKNOWLEDGED } from './reasons.ts';
 import { backlog } from './replication-link.ts';
 import { isUnreadable, offsetOf } from './saved-point.ts';
 import { databasesIn, type Fields, type Server } from './server.ts';
 import { ValueReader } from './value-reader.ts';
 import { WinnerWrites } from './winner-writes.ts';
-import { readWriteCounts } from './write-counts.ts';
+import { readWriteCounts, type WriteCounts } from './write-counts.ts';
 
 /** How far before the fork the last SELECT is looked for. */
 const LOOK_BACK_BYTES = 16 << 20;
 const EVICTED = 'the loser has evicted keys, and its backlog shows an eviction as a deletion';
-const WAITED = `${UNACKNOWLEDGED}: a client blocked in WAIT or WAITAOF after it, and may have repeated it at the winner`;
 
 type KeyedWrites = (progress: () => Promise<void>) => AsyncIterable<KeyedWrite>;
 
@@ -74,28 +75,25 @@ async function writeCommands(
   }
 }
 
-async function writeGroups(link: Link, groups: readonly Group[], file: FileWriter, progress: () => void): Promise<void> {
-  for (const { number, transactions, writes, reason, keys: all, needs: sources = [], references = [] } of groups) {
-    const keys = reason === null ? (all as readonly SavedKey[]) : [];
-    const needs = reason === null ? [...new Set([...sources].map((source) => source.number))] : [];
-    const databases = [...new Set(all.map(({ database }) => database))];
-    writeGroup(file, { number, databases, transactions, writes, reason, keys, needs, references: reason === null ? [...references] : [] });
-    for (const [index, one] of keys.entries()) {
-      progress();
-      if (actionOf(one) !== 'set') continue;
-      if (one.loser.isLarge) {
-        await readLargeValue(link, one, one.loser, (pieces) => {
-          progress();
-          for (const piece of pieces) writeValue(file, [index, piece]);
-        });
-        continue;
-      }
+/** Saves the last value of each key that some filter could put back. */
+async function writeValues(link: Link, keys: readonly GroupKey[], file: FileWriter, progress: () => void): Promise<void> {
+  for (const one of keys) {
+    progress();
+    if (one.conflict !== null || one.loser === undefined || actionOf(one as SavedKey) !== 'set') continue;
+    const from = file.length;
+    if (one.loser.isLarge)
+      await readLargeValue(link, one, one.loser, (pieces) => {
+        progress();
+        for (const piece of pieces) file.write(encoded(piece));
+      });
+    else {
       const [, payload] = await link.callAll([
         ['SELECT', one.database],
         ['DUMP', one.key],
       ]);
-      if (Buffer.isBuffer(payload)) writeValue(file, [index, ['RESTORE', 0, payload]]);
+      if (Buffer.isBuffer(payload)) file.write(encoded(['RESTORE', 0, payload]));
     }
+    one.values = [from, file.length];
   }
 }
 
@@ -111,48 +109,60 @@ function countGroups({ loser, winner, tally }: Saving, groups: readonly Group[])
   );
 }
 
-async function traceIds(
-  { context, loser, winner }: Saving,
-  groups: readonly Group[],
+/** Finds the conflicts of the keys, and the ids that they gave out. */
+async function examineKeys(
+  { context, loser, winner, folder }: Saving,
+  keys: readonly GroupKey[],
   own: KeyedWrites,
   writes: WinnerWrites,
-): Promise<void> {
-  const progress = (): void => context.progress(`tracing the ids that ${loser.node} gave out`);
+): Promise<Pick<Evidence, 'allocations' | 'winnerEntities' | 'doubt'>> {
+  const progress = (): void => context.progress(`reading the keys that ${loser.node} has written`);
   const followWinner = (): Promise<void> => {
     progress();
     return writes.catchUpIfDue(progress);
   };
-  await Link.use(loser, (loserLink) =>
-    Link.use(winner, (winnerLink) => {
-      const readers = { loser: new ValueReader(loserLink), winner: new ValueReader(winnerLink) };
-      return linkDependencies(groups, () => own(followWinner), {
-        read: (side, database, command) => readers[side].read(database, command),
-        async refresh() {
-          await writes.catchUp(progress);
-          holdWritten(groups, writes);
-        },
-      });
-    }),
-  );
-  holdWritten(groups, writes);
+  const refresh = async (): Promise<string | null> => writes.catchUp(progress).then(() => markWritten(keys, writes));
+  const winnerEntities: EntityWrite[] = [];
+  writes.onCheckpoint = ({ entityWrites = [] }) => {
+    for (const write of entityWrites) winnerEntities.push(write);
+  };
+  writes.track(keys);
+  let allocations: readonly Allocation[] = [];
+  if ((await refresh()) === null) {
+    await readStates(keys, loser, winner, followWinner);
+    await refresh();
+    allocations = await Link.use(loser, (loserLink) =>
+      Link.use(winner, (winnerLink) => {
+        const readers = { loser: new ValueReader(loserLink), winner: new ValueReader(winnerLink) };
+        return findAllocations(own(followWinner), { read: (side, database, command) => readers[side].read(database, command), refresh });
+      }),
+    );
+  }
+  const doubt = markWritten(keys, writes);
+  await context.files.write(`${folder}/${VALUES_FILE}`, (file) => Link.use(loser, (link) => writeValues(link, keys, file, progress)));
+  return { allocations, winnerEntities, doubt };
 }
 
-async function saveGroups(saving: Saving, unordered: readonly Group[], own: KeyedWrites, fork: Fork, info: Fields): Promise<void> {
+/** The number of a group is also the bit of its first key, by which `reapply.resp` finds the groups that it needs. */
+function assignBits(groups: readonly Group[], keys: readonly GroupKey[]): void {
+  let last = groups.reduce((highest, { number }) => Math.max(highest, number), 0);
+  for (const {
+    number,
+    keys: [first],
+  } of groups)
+    if (first !== undefined) first.bit = number;
+  for (const key of keys) key.bit ??= ++last;
+}
+
+async function saveGroups(
+  saving: Saving,
+  groups: readonly Group[],
+  writes: WinnerWrites,
+  counts: WriteCounts | null,
+  info: Fields,
+): Promise<void> {
   const { context, loser, winner, folder, files } = saving;
-  const progress = (): void => context.progress(`reading the keys that ${loser.node} has written`);
-  const writes = new WinnerWrites(winner, {
-    id: fork.history ?? '',
-    offset: fork.position,
-    database: await databaseAt(winner, fork, await winner.info()),
-  });
-  const counts = await readWriteCounts(winner);
-  await findConflicts(unordered, [loser, winner], writes, progress);
-  if (unordered.some((group) => reasonOf(group) === null)) await traceIds(saving, unordered, own, writes);
-  // An evicted key would look like one that a transaction has deleted.
-  const doubt = (await loser.info()).evicted_keys === info.evicted_keys ? null : 'the loser evicted keys while they were read';
-  const mayBeEvicted = (one: GroupKey): boolean => info.evicted_keys !== '0' && one.wasDeleted;
-  for (const group of unordered) group.reason = reasonOf(group) ?? doubt ?? (group.keys.some(mayBeEvicted) ? EVICTED : null);
-  const groups = orderGroups(unordered, (group) => writes.findSharedEntity(group.references ?? []));
+  const progress = (): void => context.progress(`writing the groups of ${loser.node}`);
   const run = (await winner.info()).run_id ?? '';
   const header: SaveHeader = {
     id: randomBytes(8).toString('hex'),
@@ -163,7 +173,8 @@ async function saveGroups(saving: Saving, unordered: readonly Group[], own: Keye
   const [groupFile, pipeFile] = [`${folder}/${GROUP_FILE}`, `${folder}/reapply.resp`];
   await context.files.write(groupFile, (file) => {
     writeHeader(file, header);
-    return Link.use(loser, (link) => writeGroups(link, groups, file, progress));
+    for (const group of groups)
+      writeGroup(file, { ...savedGroupOf(group), ...(group.transactions.length === 0 ? { bits: [group.number] } : {}) });
   });
   await countGroups(saving, groups);
   const [included, omitted] = await context.files.write(pipeFile, (file) =>
@@ -173,6 +184,7 @@ async function saveGroups(saving: Saving, unordered: readonly Group[], own: Keye
     path: groupFile,
     use: `\`lightcone recover reapply\` puts back the transactions without a conflict (${included + omitted})`,
   });
+  files.push({ path: `${folder}/${VALUES_FILE}`, use: 'the last value of each key' });
   if (included === 0) context.files.remove(pipeFile);
   else
     files.push({
@@ -184,7 +196,8 @@ async function saveGroups(saving: Saving, unordered: readonly Group[], own: Keye
 /** Throws NotInBacklog if the loser's commands are gone, and a denial if this user may not read them. */
 export async function saveCommands(saving: Saving, fork: Fork, info: Fields): Promise<void> {
   const { context, loser, winner, folder, tally, files, gaps } = saving;
-  const [spool, allFile] = [`${folder}/stream.spool`, `${folder}/commands.jsonl`];
+  const progress = (): void => context.progress(`reading the commands of ${loser.node}`);
+  const [spool, allFile] = [`${folder}/stream.spool`, `${folder}/${COMMANDS_FILE}`];
   try {
     await context.files.write(spool, async (file) => {
       for await (const piece of backlog(loser, fork.history ?? '', fork.position, offsetOf(info))) file.write(piece);
@@ -195,22 +208,32 @@ export async function saveCommands(saving: Saving, fork: Fork, info: Fields): Pr
     const assumed = used.length > 1 ? null : (used[0] ?? 0);
     const own = (database: number | null, onWait?: () => void): AsyncIterable<Transaction> =>
       transactionsIn(createReadStream(context.files.path(spool)), database, undefined, onWait);
-    const sorter = new Groups(new KeyFinder(loser), assumed === null ? used : [assumed]);
+    const [finder, databases] = [new KeyFinder(loser), assumed === null ? used : [assumed]];
+    const sorter = new Groups(finder, databases);
     let isGuessed = false;
     let [count, unacknowledged] = [0, 0];
-    // The stream shows neither who waited nor the result, so the doubt covers every earlier transaction.
     const noteWait = (): void => {
       unacknowledged = count;
     };
     for await (const transaction of own(known, noteWait)) {
       count++;
-      context.progress(`reading the commands of ${loser.node}`);
+      progress();
       isGuessed ||= transaction[0]?.database === null;
       await sorter.add(transaction);
     }
-    const [groups, byTransaction] = sorter.settle();
-    for (const group of byTransaction.slice(0, unacknowledged)) group.reason ??= WAITED;
-    await saveGroups(saving, groups, (progress) => sorter.keyedWrites(own(known), byTransaction, progress), fork, info);
+    const [unfiltered, owners] = sorter.settle();
+    const keys = unfiltered.flatMap((group) => group.keys);
+    const start = { id: fork.history ?? '', offset: fork.position, database: await databaseAt(winner, fork, await winner.info()) };
+    const [writes, counts] = [new WinnerWrites(winner, start), await readWriteCounts(winner)];
+    const found = await examineKeys(saving, keys, (follow) => sorter.keyedWrites(own(known), owners, follow), writes);
+    // An evicted key would look like one that a transaction has deleted.
+    const evicted = (await loser.info()).evicted_keys === info.evicted_keys ? null : 'the loser evicted keys while they were read';
+    for (const key of keys) if (info.evicted_keys !== '0' && key.wasDeleted) key.conflict ??= EVICTED;
+    const evidence: Evidence = { ...found, doubt: found.doubt ?? evicted, keys, databases, unacknowledged };
+    const [groups, byTransaction] = await makeGroups(evidence, new Filter(), finder, () => own(known), progress);
+    assignBits(groups, keys);
+    await saveGroups(saving, groups, writes, counts, info);
+    files.push(await writeEvidence(context.files, folder, evidence));
     await context.files.write(allFile, (file) => writeCommands(own(known ?? assumed), byTransaction, file, tally));
     files.unshift({ path: allFile, use: 'every command since the fork, with its conflict' });
     if (isGuessed)

@@ -1,6 +1,6 @@
 /**
  * Puts back a group that is too much for one script. Its keys are watched and compared in pages, its values are built in pieces under
- * temporary keys, and one short transaction swaps them in and sets the group's bit in the marker.
+ * temporary keys, and one short transaction swaps them in and sets the group's bits in the marker.
  */
 import { RespError } from '../../../clusters/adapters/index.ts';
 import { ServerError } from '../step.ts';
@@ -78,7 +78,7 @@ export class StagedGroup {
     this.#marker = markerOf(id);
     this.#group = group;
     this.#progress = progress;
-    this.#staged = group.keys.map(({ database }, i) => ({ database, key: Buffer.from(`${this.#marker}:staged:${group.number}:${i}`) }));
+    this.#staged = group.keys.map(({ database }, i) => ({ database, key: Buffer.from(`${this.#marker}:staged:${group.bits[0]}:${i}`) }));
   }
 
   removeStaged(): Promise<void> {
@@ -100,7 +100,7 @@ export class StagedGroup {
   /** Returns false if the winner refuses a value, as it does with one of a later version. */
   async #build(reader: GroupReader): Promise<boolean> {
     try {
-      for await (const [index, [name, ...args]] of reader.values()) {
+      for await (const [index, [name, ...args]] of reader.values(this.#group)) {
         this.#progress();
         const { database, key } = this.#staged[index] as Place;
         await this.#batches.add(database, [...name.split(' '), key, ...args]);
@@ -133,7 +133,7 @@ export class StagedGroup {
     const nowMs = await timeAt(this.#link);
     await this.#link.call(['MULTI']);
     try {
-      await this.#batches.add(0, ['SETBIT', this.#marker, this.#group.number, 1]);
+      for (const bit of this.#group.bits) await this.#batches.add(0, ['SETBIT', this.#marker, bit, 1]);
       for (const [i, one] of this.#group.keys.entries()) {
         if (actionOf(one) === 'keep') continue;
         // RENAME, and a deadline in the past, would free a large value at once.

@@ -1,11 +1,10 @@
 /** Follows the winner's backlog, to learn which keys and entities it has written. Values cannot show a key that was created and deleted again. */
 import { hash } from 'node:crypto';
-import { type Command, transactionsIn } from './commands.ts';
-import { describeMigration, findEntitiesOfWrite, listNames } from './entities.ts';
+import { Filter } from '../filter.ts';
+import { transactionsIn } from './commands.ts';
+import { type EntityWrite, listEntityWrites, WinnerEntities } from './entities.ts';
 import { namesIn } from './groups.ts';
-import { ANY_NUMBER, isNumber } from './identifiers.ts';
 import { KeyFinder, type Place } from './keys.ts';
-import { SAME_ENTITY } from './reasons.ts';
 import { backlog } from './replication-link.ts';
 import { isUnreadable, offsetOf, passesThrough } from './saved-point.ts';
 import type { Server } from './server.ts';
@@ -28,6 +27,8 @@ export interface Checkpoint {
   readonly sweeping: string | null;
   /** The keys that were first seen since the previous checkpoint. */
   readonly written: readonly (readonly [keyHash: number, database: number | null])[];
+  readonly entityWrites?: readonly EntityWrite[];
+  /** Only from an earlier release. */
   readonly entities?: readonly string[];
 }
 
@@ -41,17 +42,19 @@ export class WinnerWrites {
   /** The names of commands that may have touched any key. */
   sweeping: string | null = null;
   onCheckpoint: ((checkpoint: Checkpoint) => void) | null = null;
+  readonly entities: WinnerEntities;
   readonly #winner: Server;
   readonly #finder: KeyFinder;
   /** For each key of interest, the databases in which it was written. */
   readonly #written = new Map<number, Set<number | null> | null>();
-  readonly #entities = new Set<string>();
+  readonly #entityWrites = new Set<string>();
   readonly #marker: string | undefined;
   #readAtMs = Number.NEGATIVE_INFINITY;
   #bytesUntilDue = 0;
 
   /** The transactions that set `marker` are those of `reapply` itself. */
-  constructor(winner: Server, from: StreamPosition, marker?: string) {
+  constructor(winner: Server, from: StreamPosition, marker?: string, filter = new Filter()) {
+    this.entities = new WinnerEntities(filter);
     this.#marker = marker;
     this.position = from;
     this.#winner = winner;
@@ -76,25 +79,18 @@ export class WinnerWrites {
     return true;
   }
 
-  /** Returns why a group with these references is held back, or null. */
-  findSharedEntity(references: Iterable<string>): string | null {
-    const shared = [...references].find((name) => this.#entities.has(name));
-    return shared === undefined ? null : `${SAME_ENTITY}: ${JSON.stringify(Buffer.from(shared, 'latin1').toString())}`;
+  /** Returns whether the entry is new. */
+  #noteEntity(write: EntityWrite): boolean {
+    const id = write.join('\0');
+    if (this.#entityWrites.has(id)) return false;
+    this.#entityWrites.add(id);
+    this.entities.add(write);
+    return true;
   }
 
-  #noteEntities(command: Command, key: Buffer, added: string[]): void {
-    const names = listNames(command, key);
-    if (names[0]?.startsWith('lightcone:')) return;
-    this.sweeping ??= describeMigration(names);
-    const found = findEntitiesOfWrite(names);
-    for (const entity of found.some(isNumber) ? [...found, ANY_NUMBER] : found) {
-      if (!this.#entities.has(entity)) added.push(entity);
-      this.#entities.add(entity);
-    }
-  }
-
-  resume({ position, sweeping, written, entities = [] }: Checkpoint): void {
-    for (const entity of entities) this.#entities.add(entity);
+  resume({ position, sweeping, written, entityWrites = [], entities = [] }: Checkpoint): void {
+    for (const write of entityWrites) this.#noteEntity(write);
+    for (const entity of entities) this.entities.add([null, entity]);
     this.position = position;
     this.sweeping = sweeping;
     for (const [keyHash, database] of written) this.#note(keyHash, database);
@@ -102,7 +98,7 @@ export class WinnerWrites {
 
   async catchUp(progress: () => void): Promise<void> {
     const written: Checkpoint['written'][number][] = [];
-    const entities: string[] = [];
+    const entityWrites: EntityWrite[] = [];
     const info = await this.#winner.info();
     let { database } = this.position;
     const pieces = backlog(this.#winner, this.position.id, this.position.offset, offsetOf(info));
@@ -117,7 +113,8 @@ export class WinnerWrites {
           const places = await this.#finder.placesOf(write);
           if (places === null) this.sweeping ??= namesIn(transaction);
           for (const place of places ?? []) {
-            if (!isReapplied) this.#noteEntities(write.command, place.key, entities);
+            if (!isReapplied)
+              for (const one of listEntityWrites(write.command, place.key)) if (this.#noteEntity(one)) entityWrites.push(one);
             const keyHash = hashOfKey(place.key);
             if (this.#note(keyHash, place.database)) written.push([keyHash, place.database]);
           }
@@ -132,7 +129,7 @@ export class WinnerWrites {
     this.position = { id: info.master_replid ?? '', offset: offsetOf(info), database };
     this.#readAtMs = performance.now();
     this.#bytesUntilDue = Number(info.repl_backlog_size) * BACKLOG_SHARE;
-    if (!this.hasGap) this.onCheckpoint?.({ position: this.position, sweeping: this.sweeping, written, entities });
+    if (!this.hasGap) this.onCheckpoint?.({ position: this.position, sweeping: this.sweeping, written, entityWrites });
   }
 
   async catchUpIfDue(progress: () => void, sentBytes = 0): Promise<void> {

@@ -3,10 +3,12 @@
  * So whatever keeps an order from being put back, at the save or later, also holds back its payment.
  */
 import { setImmediate as yieldToEvents } from 'node:timers/promises';
+import type { Exclusion } from '../../filter.ts';
 import { SHARED_NUMBER } from '../reapply/skip-causes.ts';
-import type { Comparison } from '../rows/change.ts';
+import type { Dependencies } from '../rows/change-graph.ts';
 import type { Spool, SpooledChange } from '../rows/spool.ts';
 import { labelOf, type Table } from '../tables.ts';
+import type { Transactions } from '../wal/transactions.ts';
 import { ANY_TIME, References } from './references.ts';
 import { isWithin, type Range } from './shared-ranges.ts';
 import type { TableIdentifiers } from './table-identifiers.ts';
@@ -17,35 +19,43 @@ const PROGRESS_ROWS = 5000;
 export interface SharedNumbers {
   /** The oid of the loser's sequence. */
   readonly sequence: number;
+  readonly name: string;
+  /** The oids of the tables that draw from it. */
+  readonly usedBy: readonly number[];
   readonly ranges: readonly Range[];
   /** Earlier transactions cannot have got these numbers. */
   readonly firstTransaction: number;
 }
 
 export interface LinkedDatabase {
-  readonly comparison: Comparison;
+  readonly oid: string;
   readonly spool: Spool;
-  /** By the oid of each changed table. */
+  /** For each change, the number of its transaction. */
+  readonly writers: Int32Array;
+  readonly dependencies: Dependencies;
+  /** These three are by the oid of a table. Only a table whose ids count has identifiers. */
+  readonly tables: ReadonlyMap<number, Table>;
+  readonly exclusions: ReadonlyMap<number, Exclusion>;
   readonly identifiers: ReadonlyMap<number, TableIdentifiers>;
   readonly sharedNumbers: readonly SharedNumbers[];
 }
 
 type Visitor = (table: TableIdentifiers, change: SpooledChange, writer: number) => void;
 
-async function forEachChange({ comparison, spool, identifiers }: LinkedDatabase, visit: Visitor): Promise<void> {
-  const { writers } = comparison.graph;
-  for (let number = 0; number < writers.length; number++) {
+async function forEachChange(
+  { writers, spool, identifiers }: LinkedDatabase,
+  progress: (text: string) => void,
+  visit: Visitor,
+): Promise<void> {
+  for (const [number, writer] of writers.entries()) {
     const change = spool.read(number);
-    if (change.row !== null) visit(identifiers.get(change.table) as TableIdentifiers, change, writers.at(number));
+    const table = identifiers.get(change.table);
+    if (change.row !== null && table !== undefined) visit(table, change, writer);
     if (number % PROGRESS_ROWS !== 0) continue;
     // Ctrl-C arrives as an event.
     await yieldToEvents();
-    comparison.progress(`following numbers through the changed rows: ${number.toLocaleString('en')}`);
+    progress(`following numbers through the changed rows: ${number.toLocaleString('en')}`);
   }
-}
-
-function holdShared({ transactions, loser }: Comparison, change: SpooledChange, writer: number): void {
-  transactions.hold(writer, `${labelOf(loser.tables.get(change.table) as Table)}: ${SHARED_NUMBER}`);
 }
 
 function hasSharedSerial({ sharedNumbers }: LinkedDatabase, table: TableIdentifiers, { kind, row }: SpooledChange): boolean {
@@ -56,41 +66,54 @@ function hasSharedSerial({ sharedNumbers }: LinkedDatabase, table: TableIdentifi
   });
 }
 
-function containsSharedNumber(all: readonly SharedNumbers[], tokens: ReadonlyMap<string, readonly number[]>, writer: number): boolean {
-  if (all.length === 0) return false;
+function findSharedSequence(all: readonly SharedNumbers[], tokens: ReadonlyMap<string, readonly number[]>, writer: number): string | null {
+  if (all.length === 0) return null;
   for (const [token, columns] of tokens) {
     if (columns.length === 0 || !isNumber(token)) continue;
     const number = BigInt(token);
-    if (all.some(({ ranges, firstTransaction }) => writer >= firstTransaction && isWithin(ranges, number))) return true;
+    const shared = all.find(({ ranges, firstTransaction }) => writer >= firstTransaction && isWithin(ranges, number));
+    if (shared !== undefined) return shared.name;
   }
-  return false;
+  return null;
 }
 
-/** The databases must have been compared with the same histories. */
-export async function linkTransactions(databases: readonly LinkedDatabase[]): Promise<void> {
+export async function linkTransactions(
+  transactions: Transactions,
+  databases: readonly LinkedDatabase[],
+  progress: (text: string) => void,
+): Promise<void> {
   const references = new References();
   const sharedNumbers = databases.flatMap((database) => database.sharedNumbers);
-  for (const database of databases)
-    await forEachChange(database, (table, change, writer) => {
-      if (references.define(table, change, writer) || hasSharedSerial(database, table, change))
-        holdShared(database.comparison, change, writer);
-    });
+  const labels = new Map<TableIdentifiers, string>();
+  const leftOut = new Set<TableIdentifiers>();
   for (const database of databases) {
-    const { comparison } = database;
-    const { transactions, graph } = comparison;
-    await forEachChange(database, (table, change, writer) => {
-      if (transactions.holdOf(writer) !== null) return;
+    for (const [oid, table] of database.identifiers) {
+      labels.set(table, labelOf(database.tables.get(oid) as Table));
+      if (database.exclusions.has(oid)) leftOut.add(table);
+    }
+    await forEachChange(database, progress, (table, change, writer) => {
+      const isShared = references.define(table, change, writer) || hasSharedSerial(database, table, change);
+      if (isShared && !leftOut.has(table)) transactions.hold(writer, `${labels.get(table)}: ${SHARED_NUMBER}`);
+    });
+  }
+  for (const database of databases)
+    await forEachChange(database, progress, (table, change, writer) => {
+      if (transactions.holdOf(writer) !== null || leftOut.has(table)) return;
+      const holdShared = (source: string | undefined): void =>
+        transactions.hold(writer, `${labels.get(table)}: ${SHARED_NUMBER}, from ${source}`);
       const tokens = table.tokensIn(change);
-      if (containsSharedNumber(sharedNumbers, tokens, writer)) return holdShared(comparison, change, writer);
-      for (const [issuer, isShared] of references.issuersOf(table, change, tokens)) {
-        if (issuer === ANY_TIME) return holdShared(comparison, change, writer);
+      const sequence = findSharedSequence(sharedNumbers, tokens, writer);
+      if (sequence !== null) return holdShared(sequence);
+      for (const { issuer, isShared, source } of references.issuersOf(table, change, tokens)) {
+        if (issuer === ANY_TIME) return holdShared(labels.get(source));
+        // The writers of a left-out row are not joined, so its first writer may be any transaction.
+        if (leftOut.has(source)) return transactions.hold(writer, `it needs an id from ${labels.get(source)}, which --only leaves out`);
         // The issuer is the last writer of its row. The root of its group is no later than the first writer.
         const root = transactions.rootOf(issuer);
         if (root > writer || root === transactions.rootOf(writer)) continue;
-        if (isShared) holdShared(comparison, change, writer);
-        else if (transactions.isIn(issuer, comparison.database)) graph.dependsOn(writer, issuer);
-        else graph.dependsOnOtherDatabase(writer, issuer);
+        if (isShared) holdShared(labels.get(source));
+        else if (transactions.isIn(issuer, database.oid)) database.dependencies.add(writer, issuer);
+        else database.dependencies.addForeign(writer, issuer);
       }
     });
-  }
 }

@@ -6,6 +6,13 @@ import type { RowChange, Source, TableIdentifiers } from './table-identifiers.ts
 /** The issuer of a shared number that a client may have computed and used before it wrote the row that introduces it. */
 export const ANY_TIME = -1;
 
+export interface Issuer {
+  readonly issuer: number;
+  /** Whether both sides gave the identifier out. */
+  readonly isShared: boolean;
+  readonly source: TableIdentifiers;
+}
+
 export class References {
   readonly #index = new IdentifierIndex();
   readonly #issuers = new NumberList(Int32Array);
@@ -29,17 +36,15 @@ export class References {
     return hasSharedNumber;
   }
 
-  /** Returns, by issuer, whether both sides gave its identifier out. */
-  issuersOf(table: TableIdentifiers, change: RowChange, tokens = table.tokensIn(change)): ReadonlyMap<number, boolean> {
-    const issuers = new Map<number, boolean>();
+  issuersOf(table: TableIdentifiers, change: RowChange, tokens = table.tokensIn(change)): readonly Issuer[] {
+    const issuers: Issuer[] = [];
     this.#index.search(tokens.keys(), (entry, parts) => {
       const source = this.#sources[entry] as Source;
       const isShared = this.#isShared.at(entry) === 1;
       const isReference = (column: number): boolean =>
         (source.table !== table || !source.columns.includes(column)) && (isShared || !table.isLikelyOwnNumber(change, column));
-      if (!parts.some((part) => tokens.get(part)?.some(isReference))) return;
-      const issuer = this.#issuers.at(entry);
-      issuers.set(issuer, issuers.get(issuer) === true || isShared);
+      if (parts.some((part) => tokens.get(part)?.some(isReference)))
+        issuers.push({ issuer: this.#issuers.at(entry), isShared, source: source.table });
     });
     return issuers;
   }

@@ -82,7 +82,7 @@ async function linkNumbers(
     if (references.define(identifiers.get(table) as TableIdentifiers, change, issuers.length - 1)) group.obstacle ??= SHARED_NUMBER;
   });
   await forEachChange((table, change, group) => {
-    for (const [number, isShared] of references.issuersOf(identifiers.get(table) as TableIdentifiers, change)) {
+    for (const { issuer: number, isShared } of references.issuersOf(identifiers.get(table) as TableIdentifiers, change)) {
       const issuer = issuers[number] as Group;
       if (number !== ANY_TIME && (issuer === group || !mayPrecede(issuer, group))) continue;
       if (isShared) group.obstacle ??= SHARED_NUMBER;

@@ -5,6 +5,7 @@
  * A large object records which groups were put back, in the transaction of each. A table would not do: a publication FOR ALL TABLES
  * would send its rows to subscribers that lack it, and stop them.
  */
+import { PARTLY_EARLIER } from '../../saved-recovery.ts';
 import { hasWaiters } from '../give-way.ts';
 import { RESERVE_FUNCTION } from '../sequences.ts';
 import { dollarQuoted, literal, TEXT_SETTINGS } from '../sql-text.ts';
@@ -17,7 +18,7 @@ const [UNFIT, BUSY, ROLLED_BACK] = ['LC001', 'LC002', 'LC003'];
 const ATTEMPTS = 6;
 /** A client waits at most for one lock timeout and one interval between two looks for waiters. */
 const [LOCK_TIMEOUT, LOOK_INTERVAL] = ['40ms', '15ms'];
-/** The ledger begins with the id of the save. A byte for each group follows. A second ledger has each group's transaction id. */
+/** The ledger begins with the id of the save. A byte for each saved row follows, so the ledger holds under every filter. A second ledger has each group's transaction id. */
 const [ID_BYTES, XID_BYTES] = [16, 8];
 const LEDGER_COMMENT = 'lightcone recover: the saved transactions that were put back';
 
@@ -37,7 +38,7 @@ DO $$ BEGIN PERFORM pg_catalog.set_config(name, value, false) FROM pg_catalog.js
 
 const TABLES = `CREATE TEMP TABLE lightcone_tables (id int PRIMARY KEY, name text, obstacle text, relation text, definition_state text,
   is_deferrable boolean, triggers_off text, triggers_on text);
-CREATE TEMP TABLE lightcone_groups (id int PRIMARY KEY, family int, writes bigint, needs int[], state text, reason text);
+CREATE TEMP TABLE lightcone_groups (id int PRIMARY KEY, family int, writes bigint, needs int[], state text, reason text, slots int[]);
 CREATE TEMP TABLE lightcone_changes (group_id int, table_id int, new_row text[], old_row text[], old_version xid, old_place tid,
   id bigserial);
 CREATE INDEX ON lightcone_changes (group_id, id);
@@ -63,8 +64,8 @@ const xidLedgerSql = (save: string, creates: string): string => `pg_temp.lightco
 
 /** The rows that an earlier run has put back are not the winner's. */
 const loadOwnSql = (id: string): string => `INSERT INTO pg_temp.lightcone_own
-  SELECT DISTINCT ('x' || encode(lo_get(ledger, start, ${XID_BYTES}), 'hex'))::bit(64)::bigint
-  FROM ${xidLedgerSql(literal(id), 'false')} ledger, generate_series(${ID_BYTES}, length(lo_get(ledger)) - 1, ${XID_BYTES}) start;
+  SELECT DISTINCT ('x' || encode(substr(ledger, start + 1, ${XID_BYTES}), 'hex'))::bit(64)::bigint
+  FROM (SELECT lo_get(${xidLedgerSql(literal(id), 'false')}) OFFSET 0) whole(ledger), generate_series(${ID_BYTES}, length(ledger) - 1, ${XID_BYTES}) start;
 `;
 
 /**
@@ -121,7 +122,7 @@ const eachChange = (verb: string): string => `FOR change IN SELECT * FROM pg_tem
   END LOOP;`;
 
 /** Returns why the group does not fit, or NULL. An error that says nothing about its rows, such as a full disk, is not caught. */
-const PUT_BACK = `CREATE FUNCTION pg_temp.lightcone_put_back(number int, xid_ledger oid) RETURNS text LANGUAGE plpgsql AS $$
+const PUT_BACK = `CREATE FUNCTION pg_temp.lightcone_put_back(number int, slots int[], ledger oid, xid_ledger oid) RETURNS text LANGUAGE plpgsql AS $$
 DECLARE
   next_look timestamptz := clock_timestamp() + interval '${LOOK_INTERVAL}';
   used pg_temp.lightcone_tables[] := ARRAY(SELECT t FROM pg_temp.lightcone_tables t
@@ -136,6 +137,10 @@ BEGIN
   -- Only a written row shows the id of this subtransaction.
   UPDATE pg_temp.lightcone_groups SET state = NULL WHERE id = number RETURNING xmin::text INTO own_xid;
   INSERT INTO pg_temp.lightcone_own VALUES (own_xid) ON CONFLICT DO NOTHING;
+  -- No row is locked yet, so no client waits for this. A dry run has no ledger of transaction ids.
+  PERFORM lo_put(xid_ledger, ${ID_BYTES} + ${XID_BYTES}::bigint * slots[1], int8send(own_xid));
+  PERFORM lo_put(ledger, ${ID_BYTES} + slots[i], decode(repeat('01', slots[i + 1]), 'hex'))
+    FROM generate_series(1, cardinality(slots), 2) i WHERE xid_ledger IS NOT NULL;
   FOREACH one IN ARRAY used LOOP
     table_number := one.id;
     IF one.obstacle IS NOT NULL THEN RAISE SQLSTATE '${UNFIT}' USING MESSAGE = one.obstacle; END IF;
@@ -153,7 +158,6 @@ BEGIN
   FOREACH one IN ARRAY used LOOP
     IF one.triggers_on IS NOT NULL THEN EXECUTE one.triggers_on; END IF;
   END LOOP;
-  PERFORM lo_put(xid_ledger, ${ID_BYTES} + ${XID_BYTES} * number, int8send(own_xid));
   RETURN NULL;
 EXCEPTION
   WHEN insufficient_privilege OR lock_not_available THEN RAISE;
@@ -168,22 +172,26 @@ const DECIDE = `CREATE FUNCTION pg_temp.lightcone_decide(number int, ledger oid,
 DECLARE
   own pg_temp.lightcone_groups := (SELECT g FROM pg_temp.lightcone_groups g WHERE id = number);
   missing record;
+  slots int[] := own.slots;
+  done record;
 BEGIN
+  SELECT bool_or(position(decode('01', 'hex') IN bytes) > 0) AS is_any, bool_and(bytes = decode(repeat('01', slots[i + 1]), 'hex')) AS is_all INTO done
+    FROM generate_series(1, cardinality(slots), 2) i, lo_get(ledger, ${ID_BYTES} + slots[i], slots[i + 1]) bytes;
   SELECT needed, state INTO missing FROM unnest(own.needs) needed, LATERAL (SELECT (SELECT state FROM pg_temp.lightcone_groups WHERE id = needed)) s
     WHERE state IS NULL OR state NOT IN ('applied', 'earlier') ORDER BY state IS NOT DISTINCT FROM 'busy' LIMIT 1;
-  IF lo_get(ledger, ${ID_BYTES} + number, 1) = decode('01', 'hex') THEN
+  IF done.is_all THEN
     own.state := 'earlier';
     own.reason := NULL;
-  ELSIF own.reason IS NOT NULL THEN
+  ELSIF own.reason IS NOT NULL OR done.is_any THEN
     own.state := 'skipped';
+    own.reason := coalesce(own.reason, '${PARTLY_EARLIER}');
   ELSIF missing.needed IS NOT NULL THEN
     own.state := coalesce(missing.state, 'skipped');
     own.reason := format('it needs group %s, which was not put back', missing.needed);
   ELSE
     own.reason := CASE WHEN own.writes = (SELECT count(*) FROM pg_temp.lightcone_changes WHERE group_id = number)
-      THEN pg_temp.lightcone_put_back(number, xid_ledger) ELSE 'some of its rows are missing from the file' END;
+      THEN pg_temp.lightcone_put_back(number, slots, ledger, xid_ledger) ELSE 'some of its rows are missing from the file' END;
     own.state := CASE WHEN own.reason IS NULL THEN 'applied' ELSE 'skipped' END;
-    IF own.reason IS NULL AND NOT is_dry THEN PERFORM lo_put(ledger, ${ID_BYTES} + number, decode('01', 'hex')); END IF;
   END IF;
   UPDATE pg_temp.lightcone_groups SET state = own.state, reason = own.reason WHERE id = number;
 END $$;

@@ -4,7 +4,8 @@ import { LightconeError } from '../../../../base/core/index.ts';
 import { parsePostgresAddresses } from '../../../watch/index.ts';
 import { linesIn } from '../../json-lines.ts';
 import { type RecoveryPlan, winnerOf } from '../../plan.ts';
-import type { ReapplyRequest, ReapplyState } from '../../saved-recovery.ts';
+import { EVIDENCE_FILE } from '../../saved-files.ts';
+import { classifyOutcome, type ReapplyRequest, type ReapplyState } from '../../saved-recovery.ts';
 import { refusal } from '../../situation.ts';
 import type { SavedWrites } from '../../step.ts';
 import { GaveWay, givingWay } from '../give-way.ts';
@@ -12,8 +13,9 @@ import { advanceStatement } from '../sequences.ts';
 import { IS_FENCED, Server } from '../server.ts';
 import { isRefusal, type Session } from '../session.ts';
 import { literal } from '../sql-text.ts';
-import { sqlNameOf, type Table, tablesOf } from '../tables.ts';
+import { namesOfTable, sqlNameOf, type Table, tablesOf } from '../tables.ts';
 import { completeEarlierSave } from './earlier-format.ts';
+import { filterEarlierGroups, regroup, SCRATCH_FOLDER } from './filtered-files.ts';
 import { GAVE_WAY, lockKeyOf, setUpSql } from './procedures.ts';
 import { markRecentWrites } from './recent-writes.ts';
 import {
@@ -83,7 +85,7 @@ class DatabaseReapply {
     }
     for (const sql of setUpSql(database, id)) await this.#session.rows(sql);
     await retrying(this.#server, this.#session, async () =>
-      this.#session.rows(tableFunctions(tables, state, await tablesOf(this.#session))),
+      this.#session.rows(tableFunctions(this.#saved, await tablesOf(this.#session), this.#request.filter)),
     );
     const progress = (): void => this.#request.progress(`${database}: looking for the winner's latest deletions`);
     const hasWal = await markRecentWrites(this.#server, this.#session, state.position, progress);
@@ -190,8 +192,8 @@ async function readHeader(groupsPath: string): Promise<SavedFile> {
   const lines = linesIn<SavedDatabase>(groupsPath);
   const saved = (await lines.next()).value as SavedDatabase;
   await lines.return(undefined);
-  if (![1, 2, 3].includes(saved.format))
-    throw new LightconeError('LC_FILE', `${groupsPath} has format ${saved.format}, not 1, 2 or 3: update lightcone`);
+  if (![1, 2, 3, 4].includes(saved.format))
+    throw new LightconeError('LC_FILE', `${groupsPath} has format ${saved.format}, not 1 to 4: update lightcone`);
   return { saved, groupsPath, rowsPath: `${groupsPath.slice(0, -GROUPS_FILE.length)}${ROWS_FILE}` };
 }
 
@@ -230,16 +232,19 @@ async function reapplyInPasses(request: Run, server: Server, node: string, files
   const isReady = ({ needsElsewhere = [] }: SavedGroup): boolean => needsElsewhere.every((xid) => back.has(xid));
   const waiting = new Map(files.map((file) => [file, new Map<number, Parameters<Report>>()]));
   const isReleased = ([group, , reason]: Parameters<Report>): boolean => reason === NEEDS_ELSEWHERE && isReady(group);
-  const report = ({ saved: { database } }: SavedFile, ...[{ group, transactions, writes }, state, reason]: Parameters<Report>): void =>
+  const report = (
+    { saved: { database } }: SavedFile,
+    ...[{ group, transactions, writes, places, cut }, state, reason]: Parameters<Report>
+  ): void =>
     request.report({
       node,
       database,
       group,
       transactions,
       writes,
-      state,
-      reason,
-      cause: state === 'skipped' ? causeOf(reason ?? '') : undefined,
+      ...classifyOutcome(state, reason, causeOf),
+      places,
+      cut,
     });
   for (let pass = 0; pass < MOST_PASSES; pass++)
     for (const [file, open] of waiting) {
@@ -264,12 +269,23 @@ async function reapplyInPasses(request: Run, server: Server, node: string, files
     for (const [group, state, reason] of open.values()) report(file, group, isCutShort ? 'busy' : state, isCutShort ? LONG_CHAIN : reason);
 }
 
-async function reapplySave(request: Run, server: Server, { node, files: paths }: SavedWrites): Promise<void> {
+/** Returns the files from which the filter's groups are read. */
+async function prepareSave(request: Run, server: Server, { node, files: paths }: SavedWrites): Promise<readonly SavedFile[]> {
+  const { folder, filter } = request;
   const files: SavedFile[] = [];
-  for (const { path } of paths) if (path.endsWith(GROUPS_FILE)) files.push(await readHeader(request.folder.files.path(path)));
+  for (const { path } of paths) if (path.endsWith(GROUPS_FILE)) files.push(await readHeader(folder.files.path(path)));
   if (files.some(({ saved }) => saved.format < 3))
     await completeEarlierSave(request, node, files, (database) => currentTables(server, database));
-  await reapplyInPasses(request, server, node, files);
+  for (const file of files) {
+    const { format, database, isUnread } = file.saved;
+    if (isUnread === true || (format >= 4 && filter.isDefault)) continue;
+    const current = await currentTables(server, database);
+    // A pattern may be meant for a table that only the winner has.
+    for (const table of current.values()) filter.exclusionOfTable(namesOfTable(database, table, current));
+    if (format < 4) file.groups = await filterEarlierGroups(file, filter, current);
+  }
+  const evidence = paths.find(({ path }) => path.endsWith(`/${EVIDENCE_FILE}`));
+  return evidence === undefined || filter.isDefault ? files : await regroup(request, evidence.path, files);
 }
 
 export async function reapplyPostgres(request: ReapplyRequest): Promise<void> {
@@ -282,11 +298,15 @@ export async function reapplyPostgres(request: ReapplyRequest): Promise<void> {
   try {
     await checkServer(server, plan);
     const run = { ...request, startedMs: performance.now() };
-    for (const save of request.saves) await reapplySave(run, server, save);
+    const prepared: (readonly [node: string, files: readonly SavedFile[]])[] = [];
+    for (const save of request.saves) prepared.push([save.node, await prepareSave(run, server, save)]);
+    request.filter.checkPatterns('table in the databases that the loser has written');
+    for (const [node, files] of prepared) await reapplyInPasses(run, server, node, files);
   } catch (error) {
     if (!isRefusal(error) || error.reason !== '42501') throw error;
     throw refusal(`${error.message}: grant that right, or write a superuser's address after the folder; the same command then goes on`);
   } finally {
     server.close();
+    request.folder.files.remove(SCRATCH_FOLDER);
   }
 }

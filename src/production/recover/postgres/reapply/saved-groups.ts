@@ -1,4 +1,5 @@
 /** The lines of a database's saved files, and the SQL that loads them into the temporary tables of a reapply. */
+import type { PlaceCount } from '../../filter.ts';
 import { linesIn } from '../../json-lines.ts';
 import type { ChangeKind } from '../rows/classify.ts';
 import type { Sequence } from '../sequences.ts';
@@ -7,13 +8,13 @@ import { literal } from '../sql-text.ts';
 import type { SavedTable } from './table-functions.ts';
 import type { WinnerState } from './winner-checks.ts';
 
-export const [ROWS_FILE, GROUPS_FILE, SQL_FILE] = ['.rows.jsonl', '.transactions.jsonl', '.reapply.sql'] as const;
+export const [ROWS_FILE, GROUPS_FILE, SQL_FILE, CHANGES_FILE] = ['.rows.jsonl', '.transactions.jsonl', '.reapply.sql', '.changes'] as const;
 
 /** The first line of the file of transactions. */
 export interface SavedDatabase {
   /** In format 1, `needs` has no references without a foreign key, and the tables have neither `numbered` nor `activity`. */
-  readonly format: 1 | 2 | 3;
-  /** Only format 3 stores it. */
+  readonly format: 1 | 2 | 3 | 4;
+  /** Stored since format 3. */
   readonly winner: WinnerState;
   /** It names this save in the winner's record of what was put back. */
   readonly id: string;
@@ -39,6 +40,11 @@ export interface SavedGroup {
   readonly conflict: string | null;
   /** Whether a reapply tries it: it has no conflict. Earlier releases also tried a group in conflict with a constraint. */
   readonly isTried: boolean;
+  /** Its bytes in the winner's ledger, as pairs of a start and a length. Before format 4, its number is its only byte. */
+  readonly slots?: readonly number[];
+  readonly places?: readonly PlaceCount[];
+  /** The transactions that also wrote a table which is left out. */
+  readonly cut?: readonly number[] | undefined;
   /** Not in the file: why this run skips it, unless an earlier run has put it back. */
   readonly obstacle?: string;
 }
@@ -92,10 +98,10 @@ export class GroupSql {
     this.#write = write;
   }
 
-  group({ group, family, writes, needs, obstacle }: SavedGroup): void {
+  group({ group, family, writes, needs, obstacle, slots = [group, 1] }: SavedGroup): void {
     this.flush();
     this.#write(
-      `INSERT INTO lightcone_groups VALUES (${group}, ${family}, ${writes}, '{${needs.join(',')}}', NULL, ${literal(obstacle ?? null)});\n`,
+      `INSERT INTO lightcone_groups VALUES (${group}, ${family}, ${writes}, '{${needs.join(',')}}', NULL, ${literal(obstacle ?? null)}, '{${slots.join(',')}}');\n`,
     );
   }
 

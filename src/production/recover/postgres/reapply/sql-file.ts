@@ -1,4 +1,5 @@
 /** The beginning and the end of the SQL file, which does what `recover reapply --apply` does. It holds no command of psql. */
+import { Filter } from '../../filter.ts';
 import { printable } from '../../step-context.ts';
 import { advanceStatement } from '../sequences.ts';
 import { literal } from '../sql-text.ts';
@@ -19,11 +20,12 @@ const HEADER = `-- Transactions that only the losing side of a split brain had. 
 /** A line break in a name must not end the comment. */
 export const commentSql = (text: string): string => `-- ${printable(text)}\n`;
 
-export function beginningSql({ database, id, tables, winner }: SavedDatabase, all: ReadonlyMap<number, Table>): string {
+export function beginningSql(saved: SavedDatabase, all: ReadonlyMap<number, Table>): string {
+  const { database, id, tables } = saved;
   return [
     HEADER,
     ...setUpSql(database, id),
-    tableFunctions(tables, winner, all),
+    tableFunctions(saved, all, new Filter()),
     '\n-- The saved transactions. A change is: group, table, the new row, and the row that it replaces, with its xmin and, without a key, its ctid.\n',
     ...tables.map(({ schema, name, columns }, i) => commentSql(`Table ${i + 1}: ${schema}.${name} (${columns.join(', ')})`)),
   ].join('');

@@ -4,23 +4,29 @@
  * Both functions take the new row and the old one as arrays of text, and the old one's `xmin` and `ctid`. They return why the change does not fit, or NULL.
  */
 
+import type { Filter } from '../../filter.ts';
 import { Entities } from '../entities.ts';
 import { isInRangeSql, type NumberedColumn } from '../numbers/numbered-columns.ts';
 import { type Scope, scopeSql } from '../numbers/scopes.ts';
 import { LONGEST_SERIAL } from '../numbers/tokens.ts';
 import { collisionOf, indexValuesOf } from '../rows/constraints.ts';
 import { dollarQuoted, literal, quoted } from '../sql-text.ts';
-import { type Column, type ForeignKey, labelOf, layoutOf, sourceOf, sqlNameOf, type Table, type Uniqueness } from '../tables.ts';
-import { entityScanSql, isMarkedSql, isWinnersSql, marksOfSavedRow, scanSql } from './marks.ts';
-import { DELETED_BY_WINNER, RENAMED_BY_WINNER, SAME_ENTITY, SHARED_NUMBER } from './skip-causes.ts';
 import {
-  type CheckedTable,
-  hasLostRowsSql,
-  lacksStatisticsSql,
-  mayHaveDeletedSql,
-  mayHaveRenamedSql,
-  type WinnerState,
-} from './winner-checks.ts';
+  type Column,
+  type ForeignKey,
+  isMigrationLog,
+  labelOf,
+  layoutOf,
+  namesOfTable,
+  sourceOf,
+  sqlNameOf,
+  type Table,
+  type Uniqueness,
+} from '../tables.ts';
+import { entityScanSql, isMarkedSql, isWinnersSql, marksOfSavedRow, scanSql } from './marks.ts';
+import type { SavedDatabase } from './saved-groups.ts';
+import { DELETED_BY_WINNER, RENAMED_BY_WINNER, SAME_ENTITY, SHARED_NUMBER } from './skip-causes.ts';
+import { type CheckedTable, hasLostRowsSql, lacksStatisticsSql, mayHaveDeletedSql, mayHaveRenamedSql } from './winner-checks.ts';
 
 /** A table as the saved files name it. Its rows have their values in the order of `columns`. */
 export interface SavedTable extends CheckedTable {
@@ -36,6 +42,8 @@ interface Winner {
   readonly tables: ReadonlyMap<number, Table>;
   readonly entities: Entities;
   readonly firstXid: number;
+  /** The oids of the tables in which the winner's writes do not matter at all. */
+  readonly ignored: ReadonlySet<number>;
 }
 
 const [NEW, OLD] = ['$1', '$2'] as const;
@@ -133,8 +141,9 @@ class TableSql {
     const own = key.columns.map((column) => column.own);
     const nulls = `num_nulls(${own.map((name) => this.#text(NEW, name)).join(', ')})`;
     const matches = key.columns.map((column) => `p.${quoted(column.parent)} ${column.operator} ${this.#typed(NEW, column.own)}`);
+    const isConflict = this.#winner.ignored.has(key.parent) ? 'false' : isWinnersSql('p', this.#winner.firstXid);
     return `IF ${nulls} ${key.isFull ? `< ${own.length}` : '= 0'} THEN
-    SELECT ${isWinnersSql('p', this.#winner.firstXid)} INTO lightcone_is_winners
+    SELECT ${isConflict} INTO lightcone_is_winners
       FROM ${sourceOf(this.#parentOf(key))} p WHERE ${matches.join(' AND ')} FOR SHARE OF p;
     IF NOT FOUND THEN RETURN ${literal(`a row refers to one that the winner does not have (${key.name})`)}; END IF;
     IF lightcone_is_winners THEN RETURN ${literal(`${SAME_ENTITY} ${labelOf(this.#parentOf(key))}`)}; END IF;
@@ -267,10 +276,20 @@ const dispatcher = (verb: string, numbers: readonly number[]): string =>
   `CREATE FUNCTION pg_temp.lightcone_${verb}(int, text[], text[], xid, tid) RETURNS text LANGUAGE plpgsql AS $$ BEGIN
 ${numbers.map((number) => `  IF $1 = ${number} THEN RETURN pg_temp.lightcone_${verb}_${number}($2, $3, $4, $5); END IF;\n`).join('')}END $$;\n`;
 
-/** The functions of the saved tables, which are numbered from 1, and the scans of `all` the winner's tables. */
-export function tableFunctions(saved: readonly SavedTable[], state: WinnerState, all: ReadonlyMap<number, Table>): string {
-  const winner = { tables: all, entities: new Entities(all), firstXid: state.firstXid };
-  const scans = [...all.values()].map((table) => entityScanSql(winner.entities, table, state.firstXid, hasLostRowsSql(state, table)));
+/** The functions of the saved tables, which are numbered from 1, and the scans of `all` the winner's tables that the filter takes. */
+export function tableFunctions(
+  { database, tables: saved, winner: state }: SavedDatabase,
+  all: ReadonlyMap<number, Table>,
+  filter: Filter,
+): string {
+  const ignored = new Set<number>();
+  const winner = { tables: all, entities: new Entities(all), firstXid: state.firstXid, ignored };
+  const scans = [...all.values()].map((table) => {
+    const exclusion = filter.exclusionOfTable(namesOfTable(database, table, all));
+    if (exclusion !== null && exclusion !== '--only') ignored.add(table.oid);
+    const counts = exclusion === null || (exclusion === '--only' && isMigrationLog(table));
+    return counts ? entityScanSql(winner.entities, table, state.firstXid, hasLostRowsSql(state, table)) : '';
+  });
   const byName = new Map([...all.values()].map((table) => [sqlNameOf(table), table]));
   const numbers = saved.map((_, i) => i + 1);
   const definitions = saved.map((table, i) => definitionOf(table, i + 1, winner, byName.get(sqlNameOf(table))));

@@ -19,21 +19,39 @@ export interface Needs {
   readonly to: number[];
 }
 
-export interface Resolved {
+export const INSERTED = ORDER.indexOf('inserted');
+
+export interface ResolvedChanges {
+  /** For each change, the number of its transaction. */
+  readonly writers: Int32Array;
+  /** The place in `ORDER`. */
+  readonly kinds: Uint8Array;
+  /** Among changes of one kind that go together, the one with the lower rank is applied first. Null: they keep their order. */
+  readonly ranks: Int32Array | null;
   readonly needs: Needs;
-  /** Among changes that go together, the one with the lower rank is applied first. */
-  rankOf(change: number): number;
+}
+
+/** Transaction `from[i]` has locked a row that transaction `to[i]` wrote, or contains its identifier. */
+export class Dependencies implements Needs {
+  readonly from: number[] = [];
+  readonly to: number[] = [];
+  /** By transaction, the transactions of other databases that it depends on. */
+  readonly foreign = new Map<number, Set<number>>();
+
+  add(transaction: number, needed: number): void {
+    if (transaction === needed || (this.from.at(-1) === transaction && this.to.at(-1) === needed)) return;
+    this.from.push(transaction);
+    this.to.push(needed);
+  }
+
+  addForeign(transaction: number, needed: number): void {
+    this.foreign.set(transaction, (this.foreign.get(transaction) ?? new Set<number>()).add(needed));
+  }
 }
 
 export class ChangeGraph {
-  /** For each change, the number of its transaction. */
   readonly writers = new NumberList(Int32Array);
-  /** Between transactions, and not between changes. */
-  readonly dependencies: Needs = { from: [], to: [] };
-  /** By transaction, the transactions of other databases that it depends on. */
-  readonly foreignDependencies = new Map<number, Set<number>>();
   readonly #rows = new NumberList(Float64Array);
-  /** The place in `ORDER`. */
   readonly #kinds = new NumberList(Uint8Array);
   readonly #references: Needs = { from: [], to: [] };
   readonly #successions: Needs = { from: [], to: [] };
@@ -49,18 +67,6 @@ export class ChangeGraph {
   refersTo(child: string, parent: string): void {
     this.#references.from.push(numberOf(child));
     this.#references.to.push(numberOf(parent));
-  }
-
-  /** A transaction has locked a row that another transaction wrote, or contains its identifier. */
-  dependsOn(transaction: number, needed: number): void {
-    const { from, to } = this.dependencies;
-    if (transaction === needed || (from.at(-1) === transaction && to.at(-1) === needed)) return;
-    from.push(transaction);
-    to.push(needed);
-  }
-
-  dependsOnOtherDatabase(transaction: number, needed: number): void {
-    this.foreignDependencies.set(transaction, (this.foreignDependencies.get(transaction) ?? new Set<number>()).add(needed));
   }
 
   /** A row can be changed only after another one. */
@@ -80,7 +86,7 @@ export class ChangeGraph {
     };
   }
 
-  resolve(): Resolved {
+  resolve(): ResolvedChanges {
     const changeOf = this.#index();
     const needs: Needs = { from: [], to: [] };
     const link = ({ from, to }: Needs): void => {
@@ -92,9 +98,8 @@ export class ChangeGraph {
       }
     };
     link(this.#successions);
-    const count = this.#rows.length;
-    const sequence = needs.from.length === 0 ? null : strongComponents(count, needs.from, needs.to).of;
+    const ranks = needs.from.length === 0 ? null : strongComponents(this.#rows.length, needs.from, needs.to).of;
     link(this.#references);
-    return { needs, rankOf: (change) => this.#kinds.at(change) * count + (sequence?.[change] ?? change) };
+    return { writers: this.writers.view, kinds: this.#kinds.view, ranks, needs };
   }
 }

@@ -8,11 +8,13 @@ import { GaveWay, givingWay } from '../give-way.ts';
 import { IdentifierIndex } from '../numbers/identifier-index.ts';
 import { ColumnSurvey } from '../numbers/numbered-columns.ts';
 import { isRefusal, type Session } from '../session.ts';
-import { haveSameShape, isMigrationLog, labelOf, sourceOf, type Table } from '../tables.ts';
+import { haveSameShape, labelOf, sourceOf, type Table } from '../tables.ts';
 import { databaseOf } from '../wal/since-fork.ts';
 import { CLASS_FILE, catalogChanges } from './catalog-changes.ts';
 import { type Change, type Comparison, historyOf } from './change.ts';
+import { Dependencies } from './change-graph.ts';
 import { UNDECIDED } from './classify.ts';
+import type { TableEvidence } from './evidence.ts';
 import type { Spool } from './spool.ts';
 import { NotComparable, TableChanges } from './table-changes.ts';
 import { type TableHistory, UNEXPLAINED } from './table-history.ts';
@@ -23,6 +25,8 @@ export class Disturbed extends Error {}
 /** The files whose writes need no saving, or are judged by `catalogChanges`. */
 const OTHER_FILES = `SELECT ${CLASS_FILE} FROM pg_class WHERE relkind IN ('t', 'm')
   OR relkind = 'r' AND relnamespace = 'pg_catalog'::regnamespace`;
+
+const TOAST_FILES = `SELECT owner, ${CLASS_FILE} FROM pg_class JOIN (SELECT oid, reltoastrelid FROM pg_class) t(owner, toast) ON oid = toast`;
 
 /** What the earlier attempts at a comparison have shown. */
 export interface Patience {
@@ -40,6 +44,8 @@ export interface Spooled {
   readonly members: readonly number[];
   /** The loser's tables that have changes. */
   readonly tables: ReadonlyMap<Table, ColumnSurvey>;
+  /** Of every table. */
+  readonly evidence: readonly TableEvidence[];
 }
 
 export class DatabaseChanges {
@@ -50,6 +56,8 @@ export class DatabaseChanges {
   readonly #isMember: Uint8Array;
   readonly #changed = new Map<Table, ColumnSurvey>();
   readonly #entities: Entities;
+  /** Of the table that is being compared. */
+  #found = { writers: new Set<number>(), locks: new Dependencies() };
   /** The entities that the loser wrote, and a writer of each. */
   readonly #written = { entities: new IdentifierIndex(), writers: [] as number[] };
   /** The transaction that stands for all unknown ones. */
@@ -65,7 +73,7 @@ export class DatabaseChanges {
 
   /** Throws Disturbed, GaveWay and ServerError. */
   async compare(withSharedCatalogs: boolean): Promise<Spooled> {
-    const { loser, transactions, database } = this.#comparison;
+    const { loser, transactions, database, graph, histories } = this.#comparison;
     const gaps: string[] = [];
     const failure = await this.#attempt(0, async () => void gaps.push(...(await catalogChanges(this.#comparison, withSharedCatalogs))));
     if (failure !== null) {
@@ -74,9 +82,16 @@ export class DatabaseChanges {
     }
     // A standby has no rows in unlogged tables, and refuses to read them.
     const isStandby = await loser.session.holds('pg_is_in_recovery()');
+    const toastFiles = new Map((await loser.session.rows(TOAST_FILES)).map(([oid, file]) => [Number(oid), file as string]));
+    const evidence: TableEvidence[] = [];
     for (const table of loser.tables.values()) {
+      const from = graph.writers.length;
+      this.#found = { writers: new Set(), locks: new Dependencies() };
       const gap = table.isPartitioned || (table.isUnlogged && isStandby) ? null : await this.#compareTable(table);
       if (gap !== null) gaps.push(`${labelOf(table)} (${gap})`);
+      const files = [table.file, toastFiles.get(table.oid) ?? table.file].flatMap((file) => histories?.loser.ancestorsOf(file) ?? file);
+      const [{ writers, locks }, changedRows] = [this.#found, this.#changed.get(table)?.changedRows ?? 0];
+      evidence.push({ table, files, writers: [...writers], locks, changes: [from, graph.writers.length], changedRows });
     }
     await this.#holdWritersOfUnknownFiles();
     await this.#holdRefreshes();
@@ -84,11 +99,22 @@ export class DatabaseChanges {
       number === this.#unknown ||
       this.#isMember[number] === 1 ||
       (transactions.holdOf(number) !== null && transactions.xidOf(number) !== null);
-    return { gaps, hasCatalogs: failure === null, members: transactions.inDatabase(database).filter(isMember), tables: this.#changed };
+    return {
+      gaps,
+      hasCatalogs: failure === null,
+      members: transactions.inDatabase(database).filter(isMember),
+      tables: this.#changed,
+      evidence,
+    };
   }
 
   #hold(numbers: Iterable<number>, reason: string): void {
     for (const number of numbers) this.#comparison.transactions.hold(number, reason);
+  }
+
+  /** A filter that leaves the table out lifts this hold. */
+  #holdFor(table: Table, numbers: Iterable<number>, reason: string): void {
+    for (const number of numbers) this.#comparison.transactions.hold(number, `${labelOf(table)}: ${reason}`, table.file);
   }
 
   /** Returns why `work` failed, if both sessions can go on after that. The catalogs have the oid 0. */
@@ -148,10 +174,10 @@ export class DatabaseChanges {
     const doubt = failure ?? obstacle ?? (isUndecided ? UNEXPLAINED : history.doubt(uncontested));
     this.#judgeWriters(table, history, writers, doubt);
     const risk = history.revivalRisk(other ?? table);
-    if (risk !== null) this.#hold(inserters, `${labelOf(table)}: ${risk}`);
+    if (risk !== null) this.#holdFor(table, inserters, risk);
     history.holdLockConflicts(labelOf(table));
     for (const { locks } of history.loser.histories)
-      for (const { transaction, writer } of locks) if (writer !== undefined) comparison.graph.dependsOn(transaction, writer);
+      for (const { transaction, writer } of locks) if (writer !== undefined) this.#found.locks.add(transaction, writer);
     if (failure === null && doubt !== UNEXPLAINED && (obstacle === null || writers.length === 0)) return null;
     if (writers.length > 0) this.#holdReferrers(table);
     return doubt;
@@ -170,19 +196,18 @@ export class DatabaseChanges {
       // The `xmin` of a frozen row may be that of any transaction.
       if (number === undefined || !transactions.isIn(number, database)) number = this.#unknownTransaction();
       this.#isMember[number] = 1;
+      this.#found.writers.add(number);
       survey.add(change, number);
       graph.add(identity, kind, number);
-      for (const entity of [row, winnerRow].flatMap(entitiesOf)) this.#joinWritersOf(entity, number);
-      // A migration that began with no change of the schema may have begun with any transaction.
-      if (number < transactions.firstMigration && isMigrationLog(table)) transactions.firstMigration = 0;
-      if (conflict !== null) transactions.hold(number, `${labelOf(table)}: ${conflict}`);
+      for (const entity of [row, winnerRow].flatMap(entitiesOf)) this.#joinWritersOf(entity, number, table);
+      if (conflict !== null) this.#holdFor(table, [number], conflict);
     }
   }
 
   /** Version 3 of a stream must not come back without version 2, so the writers of one entity go together. */
-  #joinWritersOf(entity: string, writer: number): void {
+  #joinWritersOf(entity: string, writer: number, { file }: Table): void {
     const { entities, writers } = this.#written;
-    entities.search([entity], (known) => this.#comparison.transactions.join(writers[known] as number, writer));
+    entities.search([entity], (known) => this.#comparison.transactions.join(writers[known] as number, writer, file));
     if (entities.add([entity], () => true)) writers.push(writer);
   }
 
@@ -197,20 +222,20 @@ export class DatabaseChanges {
 
   #judgeWriters(table: Table, history: TableHistory, writers: readonly number[], doubt: string | null): void {
     const { histories, winner } = this.#comparison;
-    for (const writer of writers) this.#isMember[writer] = 1;
-    if (doubt !== null) this.#hold(writers, `${labelOf(table)}: ${doubt}`);
+    for (const writer of writers) {
+      this.#isMember[writer] = 1;
+      this.#found.writers.add(writer);
+    }
+    if (doubt !== null) this.#holdFor(table, writers, doubt);
     if (history.hasUnknownRewriter && winner.tables.has(table.oid))
-      this.#hold([...writers, ...(histories?.loser.droppers ?? [])], `${labelOf(table)}: the transaction that rewrote it is not known`);
+      this.#holdFor(table, [...writers, ...(histories?.loser.droppers ?? [])], 'the transaction that rewrote it is not known');
   }
 
   /** A row that refers to a table with unknown changes may mean a row that the winner lacks. */
   #holdReferrers(parent: Table): void {
     for (const table of this.#comparison.loser.tables.values())
       if (table.foreignKeys.some((key) => parent.within.includes(key.parent)))
-        this.#hold(
-          historyOf(this.#comparison, table.oid)?.writers ?? [],
-          `${labelOf(table)}: it refers to ${labelOf(parent)}, which is held back`,
-        );
+        this.#holdFor(table, historyOf(this.#comparison, table.oid)?.writers ?? [], `it refers to ${labelOf(parent)}, which is held back`);
   }
 
   /** A materialized view follows from the tables, so it holds back no rows. A transaction that only refreshed one is still reported. */

@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { Transactions } from '../wal/transactions.ts';
-import { ChangeGraph } from './change-graph.ts';
+import { ChangeGraph, Dependencies } from './change-graph.ts';
 import { groupsOf } from './groups.ts';
 
 const COUNT = 12;
@@ -23,7 +23,7 @@ it('a group is held back exactly if it can reach a conflict, and comes after the
         for (const one of found) for (const [a, b] of edges) if (a === one) found.add(b as number);
         return found;
       };
-      const groups = [...groupsOf(transactions, all, graph)];
+      const groups = [...groupsOf(transactions, all, graph.resolve(), new Dependencies())];
       const groupOf = (one: number) => groups.find((group) => group.transactions.includes(one)) as (typeof groups)[number];
       expect(groups.flatMap((group) => [...group.changes]).sort((a, b) => a - b)).toEqual(all);
       for (const a of all) {
@@ -47,5 +47,7 @@ it('a chain of 200,000 needs does not overflow the stack', () => {
     graph.add(identityOf(one), 'inserted', one);
     graph.follows(identityOf(one), identityOf(one + 1));
   }
-  expect([...(groupsOf(transactions, all, graph).next().value?.transactions ?? [])]).toEqual([all.length - 1]);
+  expect([...(groupsOf(transactions, all, graph.resolve(), new Dependencies()).next().value?.transactions ?? [])]).toEqual([
+    all.length - 1,
+  ]);
 });

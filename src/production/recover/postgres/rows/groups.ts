@@ -5,7 +5,7 @@
 
 import { bucketed, strongComponents } from '../../graphs.ts';
 import type { Transactions } from '../wal/transactions.ts';
-import type { ChangeGraph } from './change-graph.ts';
+import type { Needs, ResolvedChanges } from './change-graph.ts';
 
 export interface Group {
   /** From 1, in the order of a reapply. */
@@ -25,18 +25,23 @@ const sortedBy = (items: Int32Array, rankOf: (item: number) => number): Int32Arr
   items.every((item, i) => i === 0 || rankOf(items[i - 1] as number) < rankOf(item)) ? items : items.sort((a, b) => rankOf(a) - rankOf(b));
 
 /** `members`: the database's transactions that count, in ascending order. The writers of all changes are among them. */
-export function* groupsOf(transactions: Transactions, members: readonly number[], graph: ChangeGraph): Generator<Group> {
-  const { needs, rankOf } = graph.resolve();
+export function* groupsOf(
+  transactions: Transactions,
+  members: readonly number[],
+  { writers, kinds, ranks, needs }: ResolvedChanges,
+  dependencies: Needs,
+): Generator<Group> {
+  const rankOf = (change: number): number => (kinds[change] as number) * writers.length + (ranks?.[change] ?? change);
   const setOfRoot = new Int32Array(transactions.count).fill(-1);
   let sets = 0;
   for (const member of members) if (setOfRoot[transactions.rootOf(member)] === -1) setOfRoot[transactions.rootOf(member)] = sets++;
   const setOf = (transaction: number): number => setOfRoot[transactions.rootOf(transaction)] as number;
-  const [from, to] = [needs.from, needs.to].map((changes) => changes.map((change) => setOf(graph.writers.at(change)))) as [
+  const [from, to] = [needs.from, needs.to].map((changes) => changes.map((change) => setOf(writers[change] as number))) as [
     number[],
     number[],
   ];
-  for (const [i, transaction] of graph.dependencies.from.entries()) {
-    const [dependent, needed] = [setOf(transaction), setOf(graph.dependencies.to[i] as number)];
+  for (const [i, transaction] of dependencies.from.entries()) {
+    const [dependent, needed] = [setOf(transaction), setOf(dependencies.to[i] as number)];
     if (dependent === -1 || needed === -1) continue;
     from.push(dependent);
     to.push(needed);
@@ -52,8 +57,8 @@ export function* groupsOf(transactions: Transactions, members: readonly number[]
   const membersOf = bucketed(count, Int32Array.from(members), (member) => groupOfSet(setOf(member)));
   const changesOf = bucketed(
     count,
-    new Int32Array(graph.writers.length).map((_, i) => i),
-    (change) => groupOfSet(setOf(graph.writers.at(change))),
+    writers.map((_, i) => i),
+    (change) => groupOfSet(setOf(writers[change] as number)),
   );
   const neededBy = bucketed(count, Int32Array.from(to).map(groupOfSet), (_, edge) => groupOfSet(from[edge] as number));
   const isHeld = new Uint8Array(count);

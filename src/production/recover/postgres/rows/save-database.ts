@@ -1,16 +1,16 @@
 /** Saves the databases of a loser: compares each under one snapshot of each side, links the transactions of all, and writes the files. */
 import { randomUUID } from 'node:crypto';
-import { fileNameOf } from '../../saved-files.ts';
+import { groupBy } from '../../../../base/core/index.ts';
+import { Filter } from '../../filter.ts';
+import { fileNameOf, writeEvidence } from '../../saved-files.ts';
 import { refusal } from '../../situation.ts';
 import type { SavedWrites, StepContext } from '../../step.ts';
 import type { Tally } from '../../tally.ts';
 import { GaveWay, givingWay } from '../give-way.ts';
-import { type LinkedDatabase, linkTransactions, type SharedNumbers } from '../numbers/link-transactions.ts';
+import type { SharedNumbers } from '../numbers/link-transactions.ts';
 import { confirmNumbered } from '../numbers/numbered-columns.ts';
 import { sharedRanges } from '../numbers/shared-ranges.ts';
-import { TableIdentifiers } from '../numbers/table-identifiers.ts';
-import { GROUPS_FILE, ROWS_FILE, type SavedDatabase, SQL_FILE } from '../reapply/saved-groups.ts';
-import { AFTER_MIGRATION } from '../reapply/skip-causes.ts';
+import { CHANGES_FILE, GROUPS_FILE, ROWS_FILE, type SavedDatabase, SQL_FILE } from '../reapply/saved-groups.ts';
 import { beginningSql, endingSql } from '../reapply/sql-file.ts';
 import type { SavedTable } from '../reapply/table-functions.ts';
 import { type Activity, readActivities, type WinnerState } from '../reapply/winner-checks.ts';
@@ -25,7 +25,7 @@ import { SHARED_CATALOG } from './catalog-changes.ts';
 import { type Comparison, historyOf } from './change.ts';
 import { ChangeGraph } from './change-graph.ts';
 import { DatabaseChanges, Disturbed, type Patience, type Spooled } from './database-changes.ts';
-import { groupsOf } from './groups.ts';
+import { applyFilter, type DatabaseEvidence, type Evidence, type FilteredDatabase } from './evidence.ts';
 import { GroupWriter, savedGroupOf, titleOf } from './saved-rows.ts';
 import { Spool } from './spool.ts';
 
@@ -34,10 +34,10 @@ const [PATIENT_ATTEMPTS, MOST_ATTEMPTS] = [2, 12];
 const WINNER_START = `SELECT txid_snapshot_xmin(txid_current_snapshot()) % ${2 ** 32}, pg_current_wal_lsn() - '0/0'`;
 const DATABASE_OID = 'SELECT oid FROM pg_database WHERE datname = current_database()';
 
-interface ComparedDatabase extends LinkedDatabase {
-  readonly saved: SavedDatabase;
-  readonly members: readonly number[];
-  readonly tables: readonly Table[];
+interface ComparedDatabase {
+  readonly evidence: DatabaseEvidence;
+  readonly comparison: Comparison;
+  readonly spool: Spool;
 }
 
 /** The save of one loser. */
@@ -49,7 +49,7 @@ export interface Saving {
   whyUnacknowledged(transactions: Transactions, transaction: number): string | null;
   /** The numbers that recoveries have drawn from the winner's sequence in this file. */
   drawnFrom(file: string): readonly DrawnRange[];
-  /** The databases whose files are still to be written. The caller removes their spools. */
+  /** The databases whose files are still to be written. The caller closes their spools. */
   readonly pending: ComparedDatabase[];
   readonly folder: string;
   readonly tally: Tally;
@@ -105,7 +105,17 @@ function sharedNumbersOf(saving: Saving, histories: Histories, pairs: readonly S
     const loser = { state: own, log: histories.loser.sequenceLogOf(own.file), wasPromoted: histories.wasPromoted.loser };
     const winner = { state: other, log: histories.winner.sequenceLogOf(other.file), wasPromoted: histories.wasPromoted.winner };
     const ranges = sharedRanges(loser, winner, saving.drawnFrom(other.file));
-    return ranges.length === 0 ? [] : [{ sequence: own.oid, ranges, firstTransaction: loser.log?.firstTransaction ?? 0 }];
+    return ranges.length === 0
+      ? []
+      : [
+          {
+            sequence: own.oid,
+            name: `${own.schema}.${own.name}`,
+            usedBy: own.usedBy,
+            ranges,
+            firstTransaction: loser.log?.firstTransaction ?? 0,
+          },
+        ];
   });
 }
 
@@ -117,7 +127,7 @@ async function describe(
   spooled: Spooled,
   activities: ReadonlyMap<number, Activity>,
   state: WinnerState,
-): Promise<Pick<ComparedDatabase, 'saved' | 'tables' | 'identifiers' | 'sharedNumbers'>> {
+): Promise<Pick<DatabaseEvidence, 'saved' | 'sharedNumbers'>> {
   const tables = [...spooled.tables.keys()];
   const pairs = await givingWay(winner.server, winner.session, () => sequencePairs(loser.session, winner.session));
   const histories = await saving.histories();
@@ -128,45 +138,42 @@ async function describe(
     .filter(isNeeded)
     .map(({ oid, last, step }) => ({ oid, last, step }));
   const savedTables: SavedTable[] = [];
-  const identifiers = new Map<number, TableIdentifiers>();
   for (const [table, survey] of spooled.tables) {
     const hasOnlyInserts = historyOf({ loser, winner, histories }, table.oid)?.hasLoserOnlyInserted === true;
     const numbered = await confirmNumbered(loser.session, table, survey, hasOnlyInserts);
     const activity = activities.get(table.oid);
     const [columns, file] = [table.columns.map((column) => column.name), filenodeOf(winner.tables.get(table.oid))];
     savedTables.push({ schema: table.schema, name: table.name, columns, layout: layoutOf(table, columns), file, numbered, activity });
-    identifiers.set(table.oid, new TableIdentifiers(table, numbered, survey.changedRows));
   }
   return {
-    saved: { format: 3, id: randomUUID(), database: name, winner: state, tables: savedTables, sequences },
-    tables,
-    identifiers,
+    saved: { format: 4, id: randomUUID(), database: name, winner: state, tables: savedTables, sequences },
     sharedNumbers: histories === null ? [] : sharedNumbersOf(saving, histories, pairs),
   };
 }
 
-async function writeFiles(saving: Saving, { comparison, spool, members, tables, saved }: ComparedDatabase): Promise<void> {
+async function writeFiles(saving: Saving, transactions: Transactions, database: FilteredDatabase, { winner }: Comparison): Promise<void> {
   const { files } = saving.context;
-  const { winner, transactions, graph } = comparison;
-  const { database: name, sequences } = saved;
-  if (members.length + sequences.length === 0) return;
-  const base = `${saving.folder}/${fileNameOf(name)}`;
+  const { saved, members, changes } = database.evidence;
+  const base = `${saving.folder}/${fileNameOf(saved.database)}`;
+  saving.files.push({ path: `${base}${CHANGES_FILE}`, use: 'the changed rows, for --only and --except' });
+  if (members.length + saved.sequences.length === 0) return;
   const tried = await files.write(`${base}${GROUPS_FILE}`, (groups) =>
     files.write(`${base}${ROWS_FILE}`, (rows) =>
       files.write(`${base}${SQL_FILE}`, async (sql) => {
-        groups.write(`${JSON.stringify(saved)}\n`);
         sql.write(beginningSql(saved, winner.tables));
-        const writer = new GroupWriter(comparison, { database: name, tables, spool, groups, rows, sql, tally: saving.tally });
-        for (const group of groupsOf(transactions, members, graph)) await writer.write(group);
+        const writer = new GroupWriter(transactions, database, { groups, rows, sql, tally: saving.tally }, (text) =>
+          saving.context.progress(text),
+        );
+        await writer.writeAll();
         sql.write(endingSql(saved));
         return writer.tried;
       }),
     ),
   );
   saving.files.push({ path: `${base}${GROUPS_FILE}`, use: 'every transaction, in groups that are put back whole, with its conflict' });
-  if (graph.writers.length === 0) files.remove(`${base}${ROWS_FILE}`);
+  if (changes.writers.length === 0) files.remove(`${base}${ROWS_FILE}`);
   else saving.files.push({ path: `${base}${ROWS_FILE}`, use: "every changed row, beside the winner's" });
-  if (tried + sequences.length === 0) files.remove(`${base}${SQL_FILE}`);
+  if (tried + saved.sequences.length === 0) files.remove(`${base}${SQL_FILE}`);
   else saving.files.push({ path: `${base}${SQL_FILE}`, use: 'what `recover reapply --apply` does, as a file for psql' });
 }
 
@@ -174,7 +181,7 @@ async function attemptSave(saving: Saving, name: string, own: Session, other: Se
   const oid = (await own.value(DATABASE_OID)) as string;
   if (oid !== (await other.value(DATABASE_OID)))
     return void saving.gaps.push(`the database ${name} (the winner has another one of this name)`);
-  const spool = new Spool(saving.context.files.path(`${saving.folder}/${fileNameOf(name)}.spool`));
+  const spool = new Spool(saving.context.files.path(`${saving.folder}/${fileNameOf(name)}${CHANGES_FILE}`));
   try {
     const activities = await readActivities(other);
     const [start = []] = await other.rows(WINNER_START);
@@ -187,7 +194,18 @@ async function attemptSave(saving: Saving, name: string, own: Session, other: Se
     }
     const description = await describe(saving, name, comparison, spooled, activities, winnerStateOf(comparison, start, activities));
     if (spooled.members.length + description.saved.sequences.length + description.sharedNumbers.length > 0)
-      saving.pending.push({ ...description, comparison, spool, members: spooled.members });
+      saving.pending.push({
+        evidence: {
+          ...description,
+          oid,
+          members: spooled.members,
+          tables: spooled.evidence,
+          changes: comparison.graph.resolve(),
+          offsets: spool.keep(),
+        },
+        comparison,
+        spool,
+      });
     saving.gaps.push(...spooled.gaps.map((gap) => (SHARED_CATALOG.test(gap) ? gap : `${name}: ${gap}`)));
     saving.compared.add(oid);
     saving.hasSharedCatalogs ||= spooled.hasCatalogs;
@@ -213,14 +231,20 @@ export async function compareDatabase(saving: Saving, name: string): Promise<voi
     }
 }
 
+/** Without the WAL, each database has one transaction of its own, which stands for the unknown ones. */
 export async function saveDatabases(saving: Saving): Promise<void> {
-  const hasWal = (await saving.histories()) !== null;
-  for (const { comparison, members } of saving.pending)
-    for (const member of members)
-      if (!hasWal) comparison.transactions.hold(member, 'the WAL became unreadable during the save');
-      else if (member >= comparison.transactions.firstMigration) comparison.transactions.hold(member, AFTER_MIGRATION);
-  if (hasWal) await linkTransactions(saving.pending);
-  for (const database of saving.pending) await writeFiles(saving, database);
+  const { context, pending, folder } = saving;
+  if ((await saving.histories()) === null)
+    for (const { comparison, evidence } of pending)
+      for (const member of evidence.members) comparison.transactions.hold(member, 'the WAL became unreadable during the save');
+  for (const [{ log }, databases] of groupBy(pending, ({ comparison }) => comparison.transactions)) {
+    const evidence: Evidence = { transactions: log, databases: databases.map((database) => database.evidence) };
+    const spools = databases.map(({ spool }) => spool);
+    const [transactions, filtered] = await applyFilter(evidence, spools, new Filter(), (text) => context.progress(text));
+    for (const [i, database] of filtered.entries())
+      await writeFiles(saving, transactions, database, (databases[i] as ComparedDatabase).comparison);
+    if (databases[0]?.comparison.histories !== null) saving.files.push(await writeEvidence(context.files, folder, evidence));
+  }
 }
 
 /** Lists the transactions of the databases that were not compared, so that each is reported. */
@@ -232,7 +256,7 @@ export async function saveUnreadDatabases(saving: Saving): Promise<void> {
   for (const oid of transactions.databases.filter((one) => one !== '0' && !saving.compared.has(one))) {
     const database = names.get(oid) ?? `dropped-${oid}`;
     const [path, hold] = [`${saving.folder}/${fileNameOf(database)}${GROUPS_FILE}`, `the database ${database} could not be compared`];
-    const saved: Omit<SavedDatabase, 'winner'> = { format: 3, id: randomUUID(), database, tables: [], sequences: [], isUnread: true };
+    const saved: Omit<SavedDatabase, 'winner'> = { format: 4, id: randomUUID(), database, tables: [], sequences: [], isUnread: true };
     const all = Int32Array.from(transactions.inDatabase(oid));
     const group = savedGroupOf({ number: 1, family: 1, transactions: all, changes: new Int32Array(), needs: [], hold }, transactions);
     await saving.context.files.writeText(path, `${JSON.stringify(saved)}\n${JSON.stringify(group)}\n`);

@@ -1,5 +1,7 @@
 /** Writes groups of transactions to the three files of their database, and counts them for the review. */
 import { setImmediate as yieldToEvents } from 'node:timers/promises';
+import { partitionPoint } from '../../../../base/core/index.ts';
+import { countPlaces } from '../../filter.ts';
 import type { FileWriter } from '../../saved-files.ts';
 import type { ShownWrite } from '../../step.ts';
 import { SHOWN_WRITES, type Tally } from '../../tally.ts';
@@ -8,9 +10,9 @@ import { commentSql } from '../reapply/sql-file.ts';
 import type { Row } from '../session.ts';
 import { type Column, labelOf, type Table } from '../tables.ts';
 import type { Transactions } from '../wal/transactions.ts';
-import type { Comparison } from './change.ts';
+import type { FilteredDatabase, TableEvidence } from './evidence.ts';
 import type { Group } from './groups.ts';
-import type { Spool, SpooledChange } from './spool.ts';
+import type { SpooledChange } from './spool.ts';
 
 const NAMED_TRANSACTIONS = 5;
 const PROGRESS_ROWS = 5000;
@@ -72,76 +74,120 @@ export function titleOf(database: string, { group, transactions, committedAt }: 
   return `Group ${group} of ${database}: ${transactions.length === 0 ? 'unknown transactions' : names}${time}`;
 }
 
+/** Only a save has the last two. */
 export interface GroupFiles {
-  readonly database: string;
-  /** The SQL file numbers them from 1. */
-  readonly tables: readonly Table[];
-  readonly spool: Spool;
   readonly groups: FileWriter;
   readonly rows: FileWriter;
-  readonly sql: FileWriter;
-  readonly tally: Tally;
+  readonly sql?: FileWriter;
+  readonly tally?: Tally;
+}
+
+/** Numbers the changes by their transactions, so that the numbers are the same under every filter, and a group has few runs of them. */
+function numberSlots(writers: Int32Array): Int32Array {
+  const slots = new Int32Array(writers.length);
+  const order = writers.map((_, i) => i).sort((a, b) => (writers[a] as number) - (writers[b] as number) || a - b);
+  for (const [slot, change] of order.entries()) slots[change] = slot;
+  return slots;
+}
+
+function toRuns(slots: Int32Array): number[] {
+  const runs: number[] = [];
+  for (const slot of slots.sort())
+    if (slot === (runs.at(-2) ?? Number.NaN) + (runs.at(-1) ?? 0)) runs.push((runs.pop() as number) + 1);
+    else runs.push(slot, 1);
+  return runs;
 }
 
 export class GroupWriter {
   /** The groups that a reapply tries. */
   tried = 0;
-  readonly #comparison: Comparison;
+  readonly #transactions: Transactions;
+  readonly #database: FilteredDatabase;
   readonly #files: GroupFiles;
-  readonly #sql: GroupSql;
-  readonly #numbers: ReadonlyMap<number, number>;
+  readonly #progress: (text: string) => void;
+  readonly #sql: GroupSql | undefined;
+  /** The tables with changes, in the order of those. The SQL file numbers them from 1. */
+  readonly #tables: readonly TableEvidence[];
+  readonly #slots: Int32Array;
   #rows = 0;
 
-  constructor(comparison: Comparison, files: GroupFiles) {
-    this.#comparison = comparison;
+  constructor(transactions: Transactions, database: FilteredDatabase, files: GroupFiles, progress: (text: string) => void) {
+    const { sql } = files;
+    this.#transactions = transactions;
+    this.#database = database;
     this.#files = files;
-    this.#sql = new GroupSql((text) => files.sql.write(text));
-    this.#numbers = new Map(files.tables.map(({ oid }, i) => [oid, i + 1]));
+    this.#progress = progress;
+    this.#sql = sql && new GroupSql((text) => sql.write(text));
+    this.#tables = database.evidence.tables.filter(({ changes: [from, to] }) => from < to);
+    this.#slots = numberSlots(database.writers);
   }
 
-  #describe(group: Group): SavedGroup {
-    const { transactions, graph } = this.#comparison;
-    const saved = savedGroupOf(group, transactions);
-    if (!saved.isTried || graph.foreignDependencies.size === 0) return saved;
-    const needed = new Set([...group.transactions].flatMap((member) => [...(graph.foreignDependencies.get(member) ?? [])]));
-    return needed.size === 0 ? saved : { ...saved, needsElsewhere: [...needed].flatMap((number) => transactions.xidOf(number) ?? []) };
+  async writeAll(): Promise<void> {
+    this.#files.groups.write(`${JSON.stringify(this.#database.evidence.saved)}\n`);
+    for (const group of this.#database.groups()) await this.#write(group);
   }
 
-  async write(group: Group): Promise<void> {
-    const { database, spool, groups, sql, tally } = this.#files;
-    const saved = this.#describe(group);
+  #indexOfTable(change: number): number {
+    return partitionPoint(this.#tables.length, (i) => (this.#tables[i] as TableEvidence).changes[1] <= change);
+  }
+
+  /** A group that is held back keeps its left-out rows, so that the saved files have every row. */
+  #describe(group: Group): readonly [SavedGroup, changes: Int32Array] {
+    const { tables, exclusions, cut, dependencies } = this.#database;
+    const tableOf = (change: number): Table => (this.#tables[this.#indexOfTable(change)] as TableEvidence).table;
+    const xidsOf = (numbers: Iterable<number>): number[] => [...numbers].flatMap((number) => this.#transactions.xidOf(number) ?? []);
+    const places = countPlaces(
+      Array.from(group.changes, tableOf).map((table) => [labelOf(tables.get(table.root) ?? table), exclusions.get(table.oid) ?? null]),
+    );
+    const changes = group.hold === null ? group.changes.filter((change) => !exclusions.has(tableOf(change).oid)) : group.changes;
+    // A group whose rows have all been overwritten takes a byte after those of the rows.
+    const slots =
+      changes.length === 0
+        ? [this.#slots.length + (group.transactions[0] as number), 1]
+        : toRuns(changes.map((change) => this.#slots[change] as number));
+    const saved = { ...savedGroupOf({ ...group, changes }, this.#transactions), slots, places };
+    const cutXids = xidsOf(group.transactions.filter((member) => cut.has(member)));
+    const needed = new Set([...group.transactions].flatMap((member) => [...(dependencies.foreign.get(member) ?? [])]));
+    const elsewhere = saved.isTried && needed.size > 0 ? { needsElsewhere: xidsOf(needed) } : {};
+    return [{ ...saved, ...elsewhere, cut: cutXids.length === 0 ? undefined : cutXids }, changes];
+  }
+
+  async #write(group: Group): Promise<void> {
+    const [{ groups, sql, tally }, { spool, evidence }] = [this.#files, this.#database];
+    const { database } = evidence.saved;
+    const [saved, changes] = this.#describe(group);
     const [title, reason] = [titleOf(database, saved), saved.conflict];
     groups.write(`${JSON.stringify(saved)}\n`);
     const remark = reason === null ? '' : `. It is left out: ${reason}`;
-    sql.write(`\n${commentSql(`${title}${remark}.`)}`);
-    if (saved.needsElsewhere !== undefined) this.#sql.group({ ...saved, obstacle: OTHER_DATABASE });
-    else if (saved.isTried) this.#sql.group(saved);
+    sql?.write(`\n${commentSql(`${title}${remark}.`)}`);
+    if (saved.needsElsewhere !== undefined) this.#sql?.group({ ...saved, obstacle: OTHER_DATABASE });
+    else if (saved.isTried) this.#sql?.group(saved);
     this.tried += Number(saved.isTried);
     const [conflicting, others]: [SpooledChange[], SpooledChange[]] = [[], []];
-    for (const number of group.changes) {
+    for (const number of changes) {
       const change = spool.read(number);
       const examples = change.conflict === null ? others : conflicting;
       if (examples.length < SHOWN_WRITES) examples.push(change);
-      this.#writeChange(saved, change, this.#comparison.graph.writers.at(number));
+      this.#writeChange(saved, change, number);
       if (this.#rows % PROGRESS_ROWS !== 0) continue;
       // Ctrl-C arrives as an event.
       await yieldToEvents();
-      this.#comparison.progress(`writing the changes of ${database}: ${this.#rows.toLocaleString('en')}`);
+      this.#progress(`writing the changes of ${database}: ${this.#rows.toLocaleString('en')}`);
     }
-    this.#sql.flush();
+    this.#sql?.flush();
     const writes = (): ShownWrite[] => [...conflicting, ...others].map((change) => shownWrite(this.#tableOf(change), change));
-    tally.countTransactions(
+    tally?.countTransactions(
       saved.transactions.length,
       reason === null ? null : () => ({ title, reason, writes: writes(), writeCount: saved.writes }),
     );
   }
 
   #tableOf(change: SpooledChange): Table {
-    return this.#comparison.loser.tables.get(change.table) as Table;
+    return this.#database.tables.get(change.table) as Table;
   }
 
-  #writeChange({ group, conflict: reason, isTried, needsElsewhere }: SavedGroup, change: SpooledChange, writer: number): void {
-    const { database, rows, tally } = this.#files;
+  #writeChange({ group, conflict: reason, isTried, needsElsewhere }: SavedGroup, change: SpooledChange, number: number): void {
+    const [{ rows, tally }, { writers, evidence }] = [this.#files, this.#database];
     const { kind, row, winnerRow, winnerPlace, winnerVersion } = change;
     const table = this.#tableOf(change);
     const line: SavedRow = {
@@ -150,7 +196,7 @@ export class GroupWriter {
       table: table.name,
       change: kind,
       conflict: change.conflict ?? (reason === null ? null : HELD_WITH_OTHERS),
-      transaction: this.#comparison.transactions.xidOf(writer),
+      transaction: this.#transactions.xidOf(writers[number] as number),
       group,
       row: named(table, row),
       winner: named(table, winnerRow ?? change.collidesWith),
@@ -158,7 +204,7 @@ export class GroupWriter {
       winnerPlace: winnerPlace ?? undefined,
     };
     rows.write(`${JSON.stringify(line)}\n`);
-    tally.count(`${database}: ${labelOf(table)}`, kind, line.conflict, () => keyText(table, row ?? winnerRow));
-    if (isTried && needsElsewhere === undefined) this.#sql.change(group, this.#numbers.get(table.oid) as number, row, winnerRow, line);
+    tally?.count(`${evidence.saved.database}: ${labelOf(table)}`, kind, line.conflict, () => keyText(table, row ?? winnerRow));
+    if (isTried && needsElsewhere === undefined) this.#sql?.change(group, this.#indexOfTable(number) + 1, row, winnerRow, line);
   }
 }

@@ -1,5 +1,5 @@
-/** A scratch file of changes. They are found table by table, and read again transaction by transaction. */
-import { closeSync, openSync, readSync, rmSync, writeFileSync } from 'node:fs';
+/** The file of a database's changes. They are found table by table, and read again transaction by transaction. */
+import { closeSync, fsyncSync, openSync, readSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { LightconeError } from '../../../../base/core/index.ts';
 import { makeFolder, OWNER_ONLY, onDisk } from '../../saved-files.ts';
@@ -21,13 +21,13 @@ export class Spool {
   readonly #offsets = new NumberList(Float64Array);
   #window = { from: 0, bytes: Buffer.alloc(0) };
 
-  /** Throws LC_DISK_FULL and LC_FILE, as its methods do. */
-  constructor(path: string) {
+  /** Throws LC_DISK_FULL and LC_FILE, as its methods do. With `offsets`, it opens a file that was saved. */
+  constructor(path: string, offsets?: Float64Array) {
     this.#path = path;
-    this.#offsets.push(0);
+    for (const offset of offsets ?? [0]) this.#offsets.push(offset);
     this.#fd = onDisk(path, () => {
       makeFolder(dirname(path));
-      return openSync(path, 'w+', OWNER_ONLY);
+      return openSync(path, offsets === undefined ? 'w+' : 'r', OWNER_ONLY);
     });
   }
 
@@ -54,8 +54,18 @@ export class Spool {
     return { table, kind, conflict, row, winnerRow, collidesWith, winnerPlace, winnerVersion, updates, winnerUpdates };
   }
 
-  remove(): void {
+  /** Writes the file to the disk. Returns what is needed to open it again. */
+  keep(): Float64Array {
+    onDisk(this.#path, () => fsyncSync(this.#fd));
+    return this.#offsets.view;
+  }
+
+  close(): void {
     closeSync(this.#fd);
+  }
+
+  remove(): void {
+    this.close();
     rmSync(this.#path, { force: true });
   }
 }

@@ -106,7 +106,7 @@ export class TableChanges {
     const verdict = history.classify(own, other);
     const replacer = other && history.replacerOf(other);
     // One transaction has freed the key, and another has taken it.
-    if (writer !== null && replacer !== null) transactions.join(writer, replacer);
+    if (writer !== null && replacer !== null) transactions.join(writer, replacer, this.#own.file);
     const isSameRow = own !== null && other !== null && history.isSameRow(own, other);
     if (verdict !== null && verdict.conflict === null && other === null && (writer ?? 0) >= this.#mayReviveFrom)
       return [[pair, MAY_REVIVE, writer, false]];

@@ -137,7 +137,7 @@ export class TableHistory {
     for (const file of this.loser.files.filter((one) => loser.creatorOf(one) === undefined))
       loser.historyOf(file).replacers.forEach((tuple, transaction) => {
         if (winner.historyOf(file).replacers.get(tuple) === undefined) uncontested++;
-        else loser.transactions.hold(transaction, `${name}: both sides changed or deleted the same row`);
+        else loser.transactions.hold(transaction, `${name}: both sides changed or deleted the same row`, this.loser.files[0]);
       });
     return uncontested;
   }
@@ -146,7 +146,7 @@ export class TableHistory {
   holdLockConflicts(name: string): void {
     const { loser, winner } = this.#histories;
     const hold = (transaction: number): void =>
-      loser.transactions.hold(transaction, `${name}: one side locked a row that the other side locked or changed`);
+      loser.transactions.hold(transaction, `${name}: one side locked a row that the other side locked or changed`, this.loser.files[0]);
     for (const file of this.loser.files) {
       const [own, other] = [loser.historyOf(file), winner.historyOf(file)];
       for (const { transaction, origin, isExclusive } of own.locks) {

@@ -134,7 +134,7 @@ export class SinceFork implements WalListener {
       return;
     }
     const earlier = this.historyOf(file).write(transaction, replaced, tuple, indexChange);
-    if (earlier !== undefined && earlier !== transaction) this.transactions.join(earlier, transaction);
+    if (earlier !== undefined && earlier !== transaction) this.transactions.join(earlier, transaction, file);
   }
 
   /** The transactions and subtransactions that have written, and have not ended yet. */

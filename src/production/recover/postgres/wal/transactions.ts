@@ -3,8 +3,32 @@
  * are known, so those that wrote the same row are joined: they are put back together or not at all. It needs about 60 bytes for each.
  */
 import { getOrCreate } from '../../../../base/core/index.ts';
+import { NumberList } from '../number-list.ts';
 
 const PAGE_BITS = 12;
+
+/** The transactions with each join and hold. A filter can drop those that come from the file of one table. */
+export interface TransactionLog {
+  readonly xids: readonly number[];
+  readonly timesMs: readonly number[];
+  readonly databases: readonly number[];
+  readonly firstMigration: number;
+  /** Three numbers each: a transaction, the other transaction or the reason, and the file. Reasons and files are places in `texts`. */
+  readonly joins: Int32Array;
+  readonly holds: Int32Array;
+  readonly texts: readonly string[];
+}
+
+function replay(
+  entries: Int32Array,
+  texts: readonly string[],
+  counts: (file: string) => boolean,
+  visit: (a: number, b: number) => void,
+): void {
+  const counted = texts.map(counts);
+  for (let at = 0; at < entries.length; at += 3)
+    if (counted[entries[at + 2] as number]) visit(entries[at] as number, entries[at + 1] as number);
+}
 
 export class Transactions {
   /** Transactions that the WAL lists as running after their commit record. `next` is the first to commit after that list. */
@@ -18,10 +42,49 @@ export class Transactions {
   /** A disjoint-set forest. The root of a set is its first transaction. */
   readonly #parents: number[] = [];
   readonly #holds: (string | null)[] = [];
-  readonly #reasons = new Map<string, string>();
+  readonly #texts: string[] = [];
+  readonly #textNumbers = new Map<string, number>();
+  readonly #log = { joins: new NumberList(Int32Array), holds: new NumberList(Int32Array) };
   readonly #byDatabase = new Map<string, number[]>();
   /** By id, also that of a subtransaction, the number plus one. */
   readonly #numbers = new Map<number, Uint32Array>();
+
+  /** The same transactions, without their joins and holds. */
+  static from({ xids, timesMs, databases, firstMigration }: TransactionLog): Transactions {
+    const transactions = new Transactions();
+    for (const [i, xid] of xids.entries()) transactions.add(String(databases[i]), [xid], timesMs[i] as number);
+    transactions.firstMigration = firstMigration;
+    return transactions;
+  }
+
+  replayJoins({ joins, texts }: TransactionLog, counts: (file: string) => boolean): void {
+    replay(joins, texts, counts, (a, b) => this.join(a, b));
+  }
+
+  replayHolds({ holds, texts }: TransactionLog, counts: (file: string) => boolean): void {
+    replay(holds, texts, counts, (number, reason) => this.hold(number, texts[reason] as string));
+  }
+
+  get log(): TransactionLog {
+    const [{ joins, holds }, { firstMigration }] = [this.#log, this];
+    return {
+      xids: this.#xids,
+      timesMs: this.#timesMs,
+      databases: this.#databases,
+      firstMigration,
+      joins: joins.view,
+      holds: holds.view,
+      texts: this.#texts,
+    };
+  }
+
+  #numberOfText(text: string): number {
+    return getOrCreate(this.#textNumbers, text, () => this.#texts.push(text) - 1);
+  }
+
+  #append(list: NumberList<Int32Array>, ...entry: readonly number[]): void {
+    if (entry.some((value, i) => list.at(list.length - entry.length + i) !== value)) for (const value of entry) list.push(value);
+  }
 
   get count(): number {
     return this.#xids.length;
@@ -86,15 +149,17 @@ export class Transactions {
     return at;
   }
 
-  join(a: number, b: number): void {
+  /** `file` is that of the table whose rows join them. */
+  join(a: number, b: number, file = ''): void {
+    if (a !== b) this.#append(this.#log.joins, a, b, this.#numberOfText(file));
     const [first, second] = [this.rootOf(a), this.rootOf(b)];
     this.#parents[Math.max(first, second)] = Math.min(first, second);
   }
 
-  /** The first reason stays. Equal reasons share their memory. */
-  hold(number: number, reason: string): void {
-    if (!this.#reasons.has(reason)) this.#reasons.set(reason, reason);
-    this.#holds[number] ??= this.#reasons.get(reason) as string;
+  /** The first reason stays. `file` is that of the table which the reason is about. */
+  hold(number: number, reason: string, file = ''): void {
+    this.#append(this.#log.holds, number, this.#numberOfText(reason), this.#numberOfText(file));
+    this.#holds[number] ??= this.#texts[this.#numberOfText(reason)] as string;
   }
 
   /** Why the transaction itself is not put back, apart from the transactions that it is joined to. */

@@ -1,0 +1,82 @@
+/** Counts what a reapply does with each table or pattern of keys, so that the operator can choose a filter. */
+import { getOrCreate, groupBy } from '../../base/core/index.ts';
+import { type Exclusion, printable, type ReapplyOutcome } from '../../production/recover/index.ts';
+import type { Section } from '../shell/sections.ts';
+
+/** With more patterns that begin with one word, a further word is taken for a name, as in `user:ann:*`. */
+const MOST_VARIANTS = 8;
+const SHOWN_PLACES = 40;
+
+const EXCLUSION_LABELS: { readonly [exclusion in Exclusion]: string } = {
+  '--only': 'by --only',
+  '--except': 'by --except',
+  bookkeeping: 'state of a failover manager or of Lightcone',
+  claim: 'may be a lock or a marker',
+};
+
+export interface PlaceTotal {
+  readonly place: string;
+  readonly counts: { applied: number; earlier: number; skipped: number; excluded: number };
+  readonly leftOutBy: Set<Exclusion>;
+}
+
+const emptyTotal = (place: string): PlaceTotal => ({
+  place,
+  counts: { applied: 0, earlier: 0, skipped: 0, excluded: 0 },
+  leftOutBy: new Set(),
+});
+const sumOf = ({ counts }: PlaceTotal): number => counts.applied + counts.earlier + counts.skipped + counts.excluded;
+
+function merge(place: string, totals: readonly PlaceTotal[]): PlaceTotal {
+  const merged = emptyTotal(place);
+  for (const { counts, leftOutBy } of totals) {
+    for (const state of ['applied', 'earlier', 'skipped', 'excluded'] as const) merged.counts[state] += counts[state];
+    for (const exclusion of leftOutBy) merged.leftOutBy.add(exclusion);
+  }
+  return merged;
+}
+
+export class PlaceTotals {
+  readonly #totals = new Map<string, PlaceTotal>();
+  readonly #areKeys: boolean;
+
+  constructor(areKeys: boolean) {
+    this.#areKeys = areKeys;
+  }
+
+  add({ database, state, places = [] }: ReapplyOutcome): void {
+    for (const { place, count, leftOutBy } of places) {
+      const name = this.#areKeys ? place : `${database}.${place}`;
+      const total = getOrCreate(this.#totals, name, () => emptyTotal(name));
+      total.counts[leftOutBy !== undefined ? 'excluded' : state === 'busy' ? 'skipped' : state] += count;
+      if (leftOutBy !== undefined) total.leftOutBy.add(leftOutBy);
+    }
+  }
+
+  /** The largest first. */
+  get all(): readonly PlaceTotal[] {
+    const families = groupBy([...this.#totals.values()], ({ place }) => (this.#areKeys ? place.replace(/^([a-z\d]*.).+/is, '$1*') : place));
+    return [...families]
+      .flatMap(([pattern, totals]) => (totals.length > MOST_VARIANTS ? [merge(pattern, totals)] : totals))
+      .sort((a, b) => sumOf(b) - sumOf(a) || a.place.localeCompare(b.place));
+  }
+
+  section(isDryRun: boolean): Section {
+    const { all } = this;
+    const rest = all.slice(SHOWN_PLACES);
+    const rows = [...all.slice(0, SHOWN_PLACES), ...(rest.length === 0 ? [] : [merge(`(${rest.length} more, in --json)`, rest)])].map(
+      ({ place, counts, leftOutBy }) => [
+        printable(place),
+        ...Object.values(counts).map(String),
+        [...leftOutBy].map((one) => EXCLUSION_LABELS[one]).join('; '),
+      ],
+    );
+    const head = [this.#areKeys ? 'keys' : 'table', isDryRun ? 'to put back' : 'put back', 'earlier', 'skipped', 'left out', ''];
+    const hasDefaults = all.some(({ leftOutBy }) => leftOutBy.has('claim') || leftOutBy.has('bookkeeping'));
+    const lines = [
+      ...(isDryRun ? ['Choose with --only PATTERN and --except PATTERN.'] : []),
+      ...(hasDefaults ? ['What is left out by default comes back only if --only names it.'] : []),
+    ];
+    return { title: this.#areKeys ? 'Keys by pattern' : 'Rows by table', table: { head, rows }, lines };
+  }
+}

@@ -1,0 +1,95 @@
+/** `reapply --only`, `--except` and `--partial` on Redis, and what is left out by default. */
+import { describe, expect, it } from 'vitest';
+import { redisProgram } from '../../tools/drills/table/redis-servers.ts';
+import { pipeReapplyFile, redisPair } from '../support/split-redis.ts';
+
+const unwrapped = ({ out, err }: { out: string; err: string }) => `${out}${err}`.replace(/\s+/g, ' ');
+
+describe.skipIf(redisProgram === null)('the filters of reapply on Redis (needs redis-server)', { timeout: 120_000 }, () => {
+  it('a lock and a marker stay out by default, and a key with a deadline comes back if --only names it', async () => {
+    const { winner, folder, own, other, fork, recover, reapply } = await redisPair();
+    await own
+      .pipeline()
+      .set('credits:ann', 500)
+      .set('lock:old', 'first', 'EX', 3600)
+      .hset('basket:bob', 'tea', 'one')
+      .expire('basket:bob', 3600)
+      .exec();
+    await fork();
+    await own.set('lock:billing', 'token', 'PX', 3_600_000, 'NX');
+    await own.pipeline().del('lock:old').set('lock:old', 'second', 'EX', 7200, 'NX').exec();
+    await own.multi().hincrby('guard:report', 'owner', 1).pexpire('guard:report', 3_600_000).exec();
+    await own
+      .pipeline()
+      .set('processed:first', 'done', 'EX', 3600, 'NX')
+      .setnx('processed:second', 'done')
+      .incrby('credits:ann', 100)
+      .exec();
+    await own.pipeline().set('session:eve', 'eve', 'EX', 3600).hset('basket:bob', 'jam', 'two').exec();
+    await other.decr('credits:ann');
+    expect((await recover('--apply')).code).toBe(0);
+    pipeReapplyFile(folder, winner);
+    expect(unwrapped(await reapply('--apply'))).toMatch(/lock:\* 0 0 0 2 may be a lock or a marker/);
+    expect(await other.exists('lock:billing', 'guard:report', 'processed:first', 'processed:second', 'session:eve')).toBe(0);
+    expect([await other.get('lock:old'), await other.hget('basket:bob', 'jam')]).toEqual(['first', 'two']);
+    expect((await reapply('--only session:* --apply')).out).toContain('1 transaction put back, 0 skipped');
+    expect([await other.get('session:eve'), await other.exists('lock:billing')]).toEqual(['eve', 0]);
+  });
+
+  it('left-out keys hold nothing back, whichever side wrote them, before or after the save', async () => {
+    const { own, other, fork, recover, reapply } = await redisPair();
+    await fork();
+    await own.pipeline().incr('stats:views').hset('cart:ann', 'tea', 1).sadd('cart:700', 'jam').sadd('cart:800', 'jam').exec();
+    await other.pipeline().incr('stats:views').set('cache:700', 'page').set('cache:page:/blog/immigration-rules', 'page').exec();
+    expect((await recover('--apply')).code).toBe(0);
+    await other.pipeline().set('cache:800', 'page').set('cache:migrations', 'page').exec();
+    const dryRun = unwrapped(await reapply('--except cache:migrations --apply'));
+    expect(dryRun).toMatch(/0 transactions put back.*given out too: "stats:views".*"700", in "cache:700"/);
+    expect(unwrapped(await reapply())).toContain('the winner wrote "cache:migrations", which may record a migration');
+    expect(unwrapped(await reapply('--except caches:* --apply'))).toContain('"caches:*" matches no key');
+    expect((await reapply('--except cache:* --except stats:* --apply')).out).toContain('3 transactions put back, 0 skipped, 1 left out');
+    expect([await other.exists('cart:ann', 'cart:700', 'cart:800'), await other.get('stats:views')]).toEqual([3, '1']);
+  });
+
+  it('a write stays out if its id comes from a counter that --only or a deadline leaves out', async () => {
+    const { own, other, fork, recover, reapply } = await redisPair();
+    await fork();
+    await own.pipeline().incrby('next-order', 1).set('order:1', 'tea').set('note:ann', 'hello').exec();
+    await own.pipeline().set('today', 500, 'EX', 3600).incr('today').set('ticket:501', 'jam').exec();
+    expect((await recover('--apply')).code).toBe(0);
+    expect(unwrapped(await reapply('--only order:* --only note:* --apply'))).toMatch(/1 transaction put back, 1 skipped.*"next-order"/);
+    expect(unwrapped(await reapply('--apply'))).toMatch(/2 transactions put back, 1 put back earlier, 1 skipped.*"today"/);
+    expect(await other.mget('next-order', 'order:1', 'ticket:501')).toEqual(['1', 'tea', null]);
+  });
+
+  it('a transaction that a filter cuts is named and held back, and with --partial each rest comes back once', async () => {
+    const { winner, folder, own, other, fork, recover, reapply } = await redisPair();
+    await fork();
+    const large = Array.from(
+      { length: 3000 },
+      (_, i) => `item-${'abcdefghij'[i % 10]}-${i.toString(2).replace(/./g, (bit) => 'xy'[+bit] ?? '')}`,
+    );
+    for (const name of ['ann', 'bob', 'eve'])
+      await own
+        .multi()
+        .sadd(`order:${name}`, name === 'ann' ? large : ['tea'])
+        .set('latest', name)
+        .exec();
+    await own.multi().set('order:joe', 'jam').set('mail:joe', 'queued').exec();
+    await other.pipeline().set('latest', 'tom').sadd('order:eve', 'jam').exec();
+    expect((await recover('--apply')).code).toBe(0);
+    expect(unwrapped(await reapply('--only order:* --apply'))).toMatch(
+      /\(transaction 1\): a filter would cut it in two.*"latest".*--partial/,
+    );
+    expect(await other.exists('order:ann', 'order:bob', 'order:joe')).toBe(0);
+    expect(unwrapped(await reapply('--only order:* --partial --apply'))).toContain('3 transactions put back, 3 of them only in part');
+    expect([await other.scard('order:ann'), await other.smembers('order:eve'), await other.get('latest')]).toEqual([3000, ['jam'], 'tom']);
+    await other.del('order:bob', 'order:joe');
+    expect((await reapply('--except latest --except mail:* --partial --apply')).out).toContain(
+      '0 transactions put back, 3 put back earlier',
+    );
+    expect(unwrapped(await reapply('--apply'))).toContain('a run with another filter has put back a part of it');
+    pipeReapplyFile(folder, winner);
+    expect(await other.exists('order:bob', 'order:joe', 'mail:joe')).toBe(0);
+  });
+});
