@@ -73,8 +73,8 @@ async function checkServers(stage: Stage, winner: RedisServer, loser: RedisServe
 type Outcome = { transactions: number[]; state: string; reason: string | null };
 
 /** By transaction, from 0. */
-async function reapply(folder: string, isDryRun: boolean) {
-  const { code, out, err } = await runInProcess(`recover reapply ${folder}${isDryRun ? '' : ' --apply'}`);
+async function reapply(folder: string, isDryRun: boolean, filter: string) {
+  const { code, out, err } = await runInProcess(`recover reapply ${folder}${filter}${isDryRun ? '' : ' --apply'}`);
   expect(code, out + err).toBe(0);
   const lines = readFileSync(join(folder, isDryRun ? 'reapply-dry-run.jsonl' : 'reapply.jsonl'), 'utf8').split('\n');
   const outcomes = lines.slice(0, -1).map((line) => JSON.parse(line) as Outcome);
@@ -102,11 +102,13 @@ interface Evidence {
   /** The keys that the winner has changed, and that must stay as they are. */
   readonly guarded: readonly string[];
   readonly hasMigration: boolean;
+  /** The transactions that may have written a key which is left out by default. */
+  readonly claims: readonly Entry[];
 }
 
-function judge({ lost, kept, outcomes, contents: [loser, before, after], guarded, hasMigration }: Evidence) {
+function judge({ lost, kept, outcomes, contents: [loser, before, after], guarded, hasMigration, claims }: Evidence) {
   expect(outcomes.map(({ number }) => number)).toEqual(lost.map((_, i) => i + 1));
-  const [doubtful, putBack, leftOut] = [contested(lost, kept), new Set<string>(), new Set<string>()];
+  const [doubtful, putBack, leftOut] = [contested(lost, [...kept, ...claims]), new Set<string>(), new Set<string>()];
   // After a pop from a key that ends up empty, any write may contain the element.
   const firstPop = lost.findIndex(
     ({ commands, keys }) => /LM?POP|LMOVE|ZPOP/.test(String(commands)) && keys.some((key) => !loser.has(key)),
@@ -205,22 +207,27 @@ async function runSeed(stage: Stage, seed: number, primary: RedisServer, replica
     await createAndDelete(other, ofLoser);
     await accounts.closeOne(other);
   }
+  // This filter names every key, so all come back, in groups that are made again.
+  const filter = seed % 2 === 0 ? ' --only *' : '';
+  const claims = own.entries.filter(
+    ({ commands }) => filter === '' && /EXPIRE|\b[EP]X|SET[EN]X|\bNX|RENAME|COPY|MOVE|RESTORE/.test(String(commands)),
+  );
   const before = await other.readAll();
-  await reapply(folder, true);
+  await reapply(folder, true, filter);
   expect(differing(before, await other.readAll()), 'a dry run').toEqual([]);
   if (usesFile) expect(pipeReapplyFile(folder, winner).stderr.replace(/^ERR skipped, .*\n/gm, '')).toBe('');
-  const outcomes = await reapply(folder, false);
+  const outcomes = await reapply(folder, false, filter);
   const after = await other.readAll();
   // The file sees only values, so for it a key that is again as the loser found it counts as unchanged.
   const changesOf = (key: string) => other.entries.filter(({ changed }) => changed.includes(key)).length;
   const guarded = other.entries.flatMap(({ changed }) => changed).filter((key) => !usesFile || changesOf(key) === 1 || !before.has(key));
-  judge({ lost: own.entries, kept: other.entries, outcomes, contents: [ofLoser, before, after], guarded, hasMigration });
+  judge({ lost: own.entries, kept: other.entries, outcomes, contents: [ofLoser, before, after], guarded, hasMigration, claims });
   await checkInvariants(shop, accounts, clients[1], other);
   for (const [database, name] of differing(before, after).map((key) => key.split(' ') as [string, string]))
     await clients[1].pipeline().select(database).del(name).exec();
   const emptied = await other.readAll();
   if (usesFile) pipeReapplyFile(folder, winner);
-  expect((await reapply(folder, false)).filter(({ state }) => state === 'applied')).toEqual([]);
+  expect((await reapply(folder, false, filter)).filter(({ state }) => state === 'applied')).toEqual([]);
   expect(differing(emptied, await other.readAll()), 'a second reapply').toEqual([]);
   for (const client of clients) client.disconnect();
   await checkServers(stage, winner, loser, settings);
