@@ -29,7 +29,16 @@ export { parseWatch, type WatchConfiguration } from './configuration/parse.ts';
 export { watchReference } from './configuration/reference.ts';
 export { watchSchema } from './configuration/schema.ts';
 export type { About, Detector, Suspicion } from './detectors/detector.ts';
-export { FENCE_DATABASE, FENCE_MEMBER, FENCE_REPLICAS, FENCE_STANDBY, FENCED } from './graph/fences.ts';
+export {
+  FENCE_DATABASE,
+  FENCE_MEMBER,
+  FENCE_REPLICAS,
+  FENCE_STANDBY,
+  FENCED,
+  PAUSE_KEY,
+  PAUSE_SYNCS,
+  recoveryLeftovers,
+} from './graph/fences.ts';
 export { type AnsweringServer, type GraphServer, holdsData, isAnswering, type ReplicationGraph, replicationGraph } from './graph/graph.ts';
 export { type Fork, lineageOf } from './graph/lineage.ts';
 export { type Finding, findingOf, findTruth } from './graph/one-truth.ts';

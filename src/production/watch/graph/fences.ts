@@ -1,4 +1,6 @@
-/** The marks by which the monitor recognises a fence of `lightcone recover`. */
+/** The marks by which the monitor recognises a fence or a pause of `lightcone recover`. */
+import { hasAnswered, type ReportedFault } from '../polling/view.ts';
+import type { ReplicationGraph } from './graph.ts';
 
 /** PostgreSQL: the name of a synchronous standby that does not exist. */
 export const FENCE_STANDBY = 'lightcone_fence';
@@ -8,6 +10,23 @@ export const FENCE_DATABASE = 'template1';
 export const FENCE_REPLICAS = 1_000_003;
 /** etcd: the member that its CORRUPT alarm names, which does not exist. In hexadecimal it spells "light". */
 export const FENCE_MEMBER = '465624852596';
+/** Sentinel does not show renamed commands. So a pause also raises `parallel-syncs` by this much, and its end lowers it again. */
+export const PAUSE_SYNCS = 1_000_003_000;
+/** Patroni: a key of its dynamic configuration, set with the pause. Its value is the JSON text of the PATCH that ends the pause. */
+export const PAUSE_KEY = 'lightcone_recover';
 
 /** In words that follow the server's name. */
 export const FENCED = 'is fenced by `lightcone recover`';
+
+/** `what` follows the server's name. `remedy` ends it by hand, which with two primaries would reopen or erase one side. */
+export const leftover = (what: string, remedy: string): ReportedFault => ({
+  state: 'degraded',
+  isLeftover: true,
+  reason: `${what}. If that was interrupted, run the same command again. Without its folder, and once only one primary is left, ${remedy}`,
+});
+
+/** One sentence for each fence or pause of a recovery that is in force, with the ways to end it. */
+export const recoveryLeftovers = ({ servers }: ReplicationGraph): readonly string[] =>
+  servers.flatMap(({ node, view }) =>
+    (hasAnswered(view) ? (view.faults ?? []) : []).flatMap(({ isLeftover, reason }) => (isLeftover ? [`${node} ${reason}.`] : [])),
+  );

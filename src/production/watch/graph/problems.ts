@@ -2,6 +2,7 @@
  * Everything in a replication graph that keeps the cluster from being healthy. Health needs evidence: what is unknown is a
  * problem too, although it never pages.
  */
+import { groupBy } from '../../../base/core/index.ts';
 import type { Answer, Silence } from '../polling/view.ts';
 import { listed, type Words } from '../systems/words.ts';
 import { type AnsweringServer, type GraphServer, holdsData, isAnswering, isSilent, type ReplicationGraph, type Shard } from './graph.ts';
@@ -287,11 +288,10 @@ function serverProblems(server: GraphServer, graph: ReplicationGraph, words: Wor
   const missing = listed(access.map(({ problem, grant }) => `${problem} (${grant})`));
   return [
     ...(access.length === 0 ? [] : about('watcher-problem', [server], `Not known: ${node} ${missing}.`)),
-    ...faults.flatMap(({ state, reason }) =>
-      state === 'cannot-write'
-        ? about(state, graph.servers, `Cannot write: ${node} ${reason}.`)
-        : about(state, [server], `${node} ${reason}.`),
-    ),
+    ...[...groupBy(faults, ({ state }) => state)].flatMap(([state, alike]) => {
+      const sentence = alike.map(({ reason }) => `${node} ${reason}.`).join(' ');
+      return state === 'cannot-write' ? about(state, graph.servers, `Cannot write: ${sentence}`) : about(state, [server], sentence);
+    }),
   ];
 }
 

@@ -97,6 +97,8 @@ export interface ReportedFault {
   readonly state: 'cannot-write' | 'contradiction' | 'diverged' | 'disagreement' | 'degraded';
   /** In words that follow the server's name. They must not change from one observation to the next. */
   readonly reason: string;
+  /** It is a fence or a pause of `lightcone recover`. */
+  readonly isLeftover?: boolean;
 }
 
 /** What shows whether a restart has kept the data, if positions do not outlive a restart. */

@@ -1,6 +1,6 @@
 /** Turns the statuses of etcd's members into views. */
-import { FENCED } from '../../graph/fences.ts';
-import type { Answer, NamedMember, Silence, View } from '../../polling/view.ts';
+import { FENCED, leftover } from '../../graph/fences.ts';
+import type { Answer, NamedMember, ReportedFault, Silence, View } from '../../polling/view.ts';
 import { withStall } from '../stall.ts';
 import type { Member, Status } from './status.ts';
 
@@ -56,10 +56,15 @@ function answerOf(status: Status, all: readonly Status[]): Answer {
     membership: one.isLearner ? 'learner' : 'voter',
     ...(unstarted.includes(one) ? { live: false } : {}),
   });
-  const faults = unstarted.map(({ address }) => ({
-    state: 'degraded' as const,
-    reason: `lists a voter that has never started (${address}): start or remove it`,
-  }));
+  // One list is enough for the graph: the leader's, if it answers.
+  const hasList = members === status.members && members.length > 0;
+  const faults = (hasList ? unstarted : []).map(
+    ({ address }): ReportedFault => ({
+      state: 'degraded',
+      reason: `lists a voter that has never started (${address}): start or remove it`,
+    }),
+  );
+  if (leads(status) && status.alarms.includes('FENCE')) faults.push(leftover(FENCED, `run \`etcdctl --endpoints ${node} alarm disarm\``));
   return {
     node,
     cluster,
@@ -77,8 +82,8 @@ function answerOf(status: Status, all: readonly Status[]): Answer {
     ...(status.listRefusal === undefined
       ? {}
       : { notCompared: [{ what: 'members', reason: `MemberList is refused (${status.listRefusal})` }] }),
-    // One list is enough for the graph: the leader's, if it answers.
-    ...(members === status.members && members.length > 0 ? { members: members.map(named), ...(faults.length > 0 ? { faults } : {}) } : {}),
+    ...(hasList ? { members: members.map(named) } : {}),
+    ...(faults.length > 0 ? { faults } : {}),
   };
 }
 

@@ -4,6 +4,8 @@
  */
 
 import type { ServerAddress } from '../../../../clusters/adapters/index.ts';
+import { shellWord } from '../../../../verdicts/report/index.ts';
+import { leftover, PAUSE_KEY } from '../../graph/fences.ts';
 import { type Answer, hasAnswered, type Link, type ReportedFault, type View } from '../../polling/view.ts';
 import { askJson, askResource, type Json, object } from '../ask-json.ts';
 import { jsonView, patroniFields } from '../json/look-at-json.ts';
@@ -105,6 +107,11 @@ async function whyNoFailover(leader: Told, all: readonly Told[], timeoutMs: numb
 
 async function withFailover(view: View, own: Told, all: readonly Told[], timeoutMs: number): Promise<View> {
   if (!hasAnswered(view) || view.role !== 'primary') return view;
+  const patch = object(own.config)[PAUSE_KEY];
+  if (typeof patch === 'string' && object(own.status).pause === true) {
+    const remedy = `run \`curl -X PATCH -d ${shellWord(patch)} ${own.server.tls ? 'https' : 'http'}://${view.node}/config\``;
+    return { ...view, faults: [...(view.faults ?? []), leftover('could not fail over: Patroni is paused by `lightcone recover`', remedy)] };
+  }
   const why = await whyNoFailover(own, all, timeoutMs);
   return why === null ? view : { ...view, faults: [...(view.faults ?? []), { state: 'degraded', reason: `could not fail over: ${why}` }] };
 }

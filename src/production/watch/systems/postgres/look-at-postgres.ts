@@ -1,7 +1,7 @@
 /** Asks PostgreSQL servers for their part of the replication graph, all at the same time. It only reads. */
 
 import { Deadline, identifier, openPostgres, type PostgresAddress, postgresFailure } from '../../../../clusters/adapters/index.ts';
-import { FENCE_DATABASE, FENCE_STANDBY } from '../../graph/fences.ts';
+import { FENCE_DATABASE, FENCE_STANDBY, FENCED, leftover } from '../../graph/fences.ts';
 import type { Answer, Link, ReportedFault, Silence, View } from '../../polling/view.ts';
 import { KeptSession } from '../kept-session.ts';
 import { type Stall, withStall } from '../stall.ts';
@@ -28,6 +28,10 @@ const archivingFaults = {
   stalled: 'has archived no WAL for a minute although files wait (see archive_command and its log)',
 } as const;
 
+const FENCE_SETTINGS = ['synchronous_standby_names', 'default_transaction_read_only', 'autovacuum', 'wal_keep_size'];
+const UNFENCE = `delete the block "lightcone recover" from its pg_hba.conf, run \`${FENCE_SETTINGS.map((name) => `ALTER SYSTEM RESET ${name}; `).join('')}\
+SELECT pg_reload_conf();\` in ${FENCE_DATABASE}, and set your own values of these again`;
+
 function faultsOf(status: Status): readonly ReportedFault[] {
   const { isPaused, archiving, isFull, isStandby, areDatabasesClosed } = status;
   const commits = !isStandby && commitVerdict(status).commit.can !== 'no';
@@ -43,6 +47,7 @@ function faultsOf(status: Status): readonly ReportedFault[] {
       ? [{ state: 'cannot-write', reason: 'admits nobody but the watcher (pg_hba.conf)' } as const]
       : []),
     ...(isFull === true ? [{ state: 'cannot-write', reason: 'takes no more connections, except reserved ones' } as const] : []),
+    ...(status.synchronousNames === FENCE_STANDBY ? [leftover(FENCED, UNFENCE)] : []),
     ...(lesser.length === 0 ? [] : [{ state: 'degraded', reason: listed(lesser) } as const]),
   ];
 }
@@ -127,7 +132,7 @@ function answerOf(reporter: Reporter, all: readonly Reporter[], links: Links, su
   };
   // Applications do not write to a subscriber.
   if (subscription != null) {
-    const lesser = faults.length === 0 ? {} : { faults: faults.map(({ reason }) => ({ state: 'degraded', reason }) as const) };
+    const lesser = faults.length === 0 ? {} : { faults: faults.map((fault) => ({ ...fault, state: 'degraded' }) as const) };
     return { ...common, ...lesser, membership: 'subscriber', follows: subscription, receives: subscription.state === 'live' };
   }
   if (!status.isStandby) return { ...common, ...primaryFields(reporter) };

@@ -1,6 +1,6 @@
 /** Whether a Redis primary accepts writes: the checks of `processCommand` (server.c), as far as `INFO` and `CONFIG GET` show them. */
-import { FENCE_REPLICAS, FENCED } from '../../graph/fences.ts';
-import type { Answer } from '../../polling/view.ts';
+import { FENCE_REPLICAS, FENCED, leftover } from '../../graph/fences.ts';
+import type { Answer, ReportedFault } from '../../polling/view.ts';
 
 export type Fields = { readonly [name: string]: string };
 export type Writability = Pick<Answer, 'commit' | 'heldBack' | 'access' | 'faults'>;
@@ -30,6 +30,15 @@ function isFull(info: Fields): boolean {
   const { maxmemory = 0, used_memory, mem_not_counted_for_evict = 0, maxmemory_policy: policy = '' } = info;
   if (Number(maxmemory) === 0 || Number(used_memory) - Number(mem_not_counted_for_evict) <= Number(maxmemory)) return false;
   return policy === 'noeviction' || countOf(info, policy.startsWith('volatile') ? 'expires' : 'keys') === 0;
+}
+
+/** The fence of a recovery outlasts the resync, and then stops the writes of a replica that is promoted. */
+export async function fenceFaults(info: Fields, setting: Setting, user: string): Promise<readonly ReportedFault[]> {
+  const needed = info.min_slaves_good_slaves === undefined ? '0' : await setting('min-slaves-to-write');
+  if (needed === String(FENCE_REPLICAS))
+    return [leftover(FENCED, 'send it `CONFIG SET min-replicas-to-write 0` (or your own value) and `CONFIG REWRITE`')];
+  const reason = `does not show how many replicas a write would need after a failover (ACL SETUSER ${user} +config|get)`;
+  return needed === null && info.role !== 'master' ? [{ state: 'degraded', reason }] : [];
 }
 
 /** `before` is the previous answer: errors that were counted since then show what settings and thresholds may not. */

@@ -1,12 +1,12 @@
 /** Reads what one Redis server or Sentinel says, and remembers what the next reading is compared with. */
 import { nodeAt, type RedisAddress, RedisConnection, type RedisReply, redisFields } from '../../../../clusters/adapters/index.ts';
-import type { AccessProblem, Answer, Silence, StoredData, View } from '../../polling/view.ts';
+import type { AccessProblem, Answer, ReportedFault, Silence, StoredData, View } from '../../polling/view.ts';
 import { clockReading } from '../clock-reading.ts';
 import { Renewal } from '../renewal.ts';
 import { isOutage, silenceOf, turnsClientsAway } from '../silence.ts';
 import type { Stall } from '../stall.ts';
 import { type ClusterNode, clusterNodesOf } from './cluster.ts';
-import { countOf, type Fields, isNearlyFull, type Writability, writabilityOf } from './commit.ts';
+import { countOf, type Fields, fenceFaults, isNearlyFull, type Writability, writabilityOf } from './commit.ts';
 import { ClientProgress } from './progress.ts';
 import { roleView } from './role.ts';
 import { storedOf } from './stored.ts';
@@ -37,6 +37,7 @@ export interface Reading {
   /** Of a primary. */
   readonly stored?: StoredData;
   readonly stall?: Stall;
+  readonly faults?: readonly ReportedFault[];
   /** It has turned a client away since the previous reading. */
   readonly hasRejected?: boolean;
   /** The commands that it refused. */
@@ -136,10 +137,11 @@ export class RedisReader {
     const loadedNothing = info.aof_enabled === '0' && info.rdb_last_load_keys_loaded === '0' && info.second_repl_offset === '-1';
     const isEmpty = countOf(info, 'keys') === 0 || (before !== null && before.run_id !== info.run_id && loadedNothing);
     const cluster = info.cluster_enabled === '1' ? { cluster: await this.#cluster(info) } : {};
-    const leading =
-      info.role === 'master' ? { stored, writability: await writabilityOf(info, before, (name) => this.#setting(name), user) } : {};
+    const setting = (name: string): Promise<string | null> => this.#setting(name);
+    const leading = info.role === 'master' ? { stored, writability: await writabilityOf(info, before, setting, user) } : {};
+    const faults = await fenceFaults(info, setting, user);
     const stall = info.role === 'master' ? await this.#progress.observe(info, () => this.#listClients(), performance.now()) : 'none';
-    return { node, info, clock, isEmpty, hasRejected, stall, access: this.#access, ...cluster, ...leading };
+    return { node, info, clock, isEmpty, hasRejected, stall, faults, access: this.#access, ...cluster, ...leading };
   }
 
   /** `ROLE` does not show shards, so it stands in only at a server that is known to have none. Throws the failure otherwise. */

@@ -61,7 +61,7 @@ function isFull({ info, hasRejected = false }: Reading): boolean {
 
 function faultsOf(reading: Reading): readonly ReportedFault[] {
   const leads = isPrimary(reading);
-  const faults = [...(reading.writability?.faults ?? [])];
+  const faults = [...(reading.faults ?? []), ...(reading.writability?.faults ?? [])];
   if (isFull(reading)) faults.push({ state: leads ? 'cannot-write' : 'degraded', reason: 'takes no more connections (maxclients)' });
   if (!leads && reading.info.slave_read_only === '0')
     faults.push({ state: 'degraded', reason: 'is a replica that accepts writes, so its data may differ (replica-read-only no)' });

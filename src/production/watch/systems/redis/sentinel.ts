@@ -1,4 +1,5 @@
 /** What Sentinels add to the views of their servers. */
+import { leftover, PAUSE_SYNCS } from '../../graph/fences.ts';
 import { type Answer, hasAnswered, type ReportedFault, type View } from '../../polling/view.ts';
 import { datalessFields } from '../dataless.ts';
 import { listed } from '../words.ts';
@@ -53,6 +54,16 @@ function whyNoFailover({ primary, replicas, hidesReplicas, hasQuorum }: Service,
   return `could not fail over: ${listed(replicas.map((replica) => `${addressIn(replica)} ${whyNotPromotable(replica, primary)}`).sort())}`;
 }
 
+/** A pause of an earlier release has no mark, but it outlasts every fence. */
+function pauseFaults({ name, 'parallel-syncs': syncs }: Fields, servers: readonly View[]): readonly ReportedFault[] {
+  const own = Number(syncs) - PAUSE_SYNCS;
+  const isMarked = own > 0 && own < 1000;
+  if (!isMarked && !servers.filter(hasAnswered).some(({ faults = [] }) => faults.some(({ isLeftover }) => isLeftover))) return [];
+  const resume = `SENTINEL SET ${name} rename-command SLAVEOF SLAVEOF rename-command REPLICAOF REPLICAOF`;
+  const what = `is a Sentinel that ${isMarked ? 'cannot fail over, because it is' : 'may be'} paused by \`lightcone recover\``;
+  return [leftover(what, `send it \`${resume}${isMarked ? ` parallel-syncs ${own}` : ''}\``)];
+}
+
 /** A Sentinel holds no data. `servers` are the views of those that do, and `all` is what every Sentinel says. */
 export function sentinelView(
   { node, info, clock, access = [] }: Reading,
@@ -61,7 +72,7 @@ export function sentinelView(
   all: readonly Service[],
 ): Answer {
   const { primary, replicas } = service;
-  const faults = [...beliefFaults(service, servers, all)];
+  const faults = [...beliefFaults(service, servers, all), ...pauseFaults(primary, servers)];
   const obstacle = whyNoFailover(service, info);
   if (obstacle !== null) faults.push({ state: 'degraded', reason: `is a Sentinel that ${obstacle}` });
   if (servers.length === 0 && has(primary, 'o_down')) faults.push({ state: 'cannot-write', reason: 'is a Sentinel whose primary is down' });
