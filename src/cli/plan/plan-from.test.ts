@@ -52,6 +52,8 @@ it('etcd: members and the round trips between them', async () => {
     0,
     expect.stringMatching(/^etcd: 3 nodes in 3 regions, Raft, led from [ab]\.$/m),
   ]);
+  await run(['plan', 'audit', whole.file], io);
+  expect(io.outText()).toMatch(/done: Distances are measured\n.*\n +open: No single zone stops it \(no `zone` is given for a, b, c\)/);
 });
 
 it('Kubernetes: nodes with their regions and zones', async () => {

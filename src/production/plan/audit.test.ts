@@ -60,6 +60,40 @@ describe('audit', () => {
   ];
   it.each(cases)('%s', (name, change) => expect(broken({ ...sound, ...change })).toContain(name));
 
+  const shown = { ...sound, needs: { survives: 'zone' }, data: [{ name: 'orders', kind: 'money' }] } as const;
+  const openPoints = (change: Partial<PlanInput>): string[] => {
+    const plan = parsePlan({ plan: 1, name: 'test', ...shown, ...change }, 'test', () => '');
+    return checklistOf(audit(plan), plan).flatMap(({ point, done }) => (done ? [] : [point]));
+  };
+  const inZones = ['a', 'b', 'c'].map((zone) => ({ region: 'frankfurt', zone }));
+  const within = [{ between: ['frankfurt', 'frankfurt'], ms: 1 }] as const;
+  const unplaced = [
+    ['a', 'b'],
+    ['a', 'c'],
+    ['b', 'c'],
+  ] as const;
+
+  it('a plan that shows every point has none open', () => {
+    expect([openPoints({}), openPoints({ nodes: inZones, roundTrips: within })]).toEqual([[], []]);
+  });
+
+  it.each<[string, string, Partial<PlanInput>]>([
+    ['The needs are met', 'no needs', { needs: {} }],
+    ['Each kind of data has its consistency', 'no data', { data: [] }],
+    ['Distances are measured', 'one region and no round trip', { nodes: inZones, roundTrips: [] }],
+    ['Distances are measured', 'round trips to other regions', { nodes: inZones }],
+    ['No single zone stops it', 'assumed zones', { nodes: { frankfurt: 3 }, roundTrips: within }],
+    [
+      'No single zone stops it',
+      'unknown places',
+      { nodes: { a: 1, b: 1, c: 1 }, roundTrips: unplaced.map((between) => ({ between, ms: 1 })) },
+    ],
+    ['No single zone stops it', 'one node', { nodes: { frankfurt: 1 } }],
+    ['No single zone stops it', 'a manual failover', { postgres: { synchronousStandbys: 1 } }],
+    ['Quorums meet', 'reads and writes of one replica', { cassandra: { reads: 'ONE', writes: 'ONE' } }],
+    ['Quorums meet', 'no quorums', { protocol: 'eventual' }],
+  ])('"%s" stays open with %s', (point, _, change) => expect(openPoints(change)).toContain(point));
+
   it('every rule has a case, and belongs to a point of the checklist', () => {
     expect(rules.map((rule) => rule.name).sort()).toEqual(cases.map(([name]) => name).sort());
     for (const rule of rules) expect(checklistOf([{ rule, what: 'x' }]).filter(({ done }) => !done)).toHaveLength(1);

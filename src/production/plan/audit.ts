@@ -1,7 +1,9 @@
 /** Holds a plan to the rules, and says what to do first. */
 
 import { type Rule, rules, type Severity } from './audit-rules.ts';
+import { leaderPlaces } from './latency.ts';
 import type { Plan } from './plan.ts';
+import { fatal } from './survival.ts';
 
 export interface Finding {
   readonly rule: Rule;
@@ -26,13 +28,32 @@ export interface ChecklistPoint {
   readonly missing: readonly string[];
 }
 
+/** Says why a plan does not show a point, although it breaks none of its rules. */
+type Gap = (plan: Plan) => string | false;
+
+/** The only node in a known place needs no zone. */
+const zonesGap: Gap = (plan) => {
+  const { nodes, regions, assumedZones = [] } = plan;
+  const isApart = (region: string): boolean => regions.has(region) && nodes.filter((node) => node.region === region).length === 1;
+  const open = nodes.filter(({ name, region }) => assumedZones.includes(name) && !isApart(region)).map(({ name }) => name);
+  return open.length > 0 ? `no \`zone\` is given for ${open.join(', ')}` : fatal(plan, 'zone').length > 0 && 'the loss of one stops it';
+};
+const distancesGap: Gap = ({ roundTrips, nodes, clients }) =>
+  !roundTrips.some(({ between }) => between.every((region) => clients.has(region) || nodes.some((node) => node.region === region))) &&
+  'no `roundTrips` are given for its regions';
+const readsGap: Gap = (plan) => leaderPlaces(plan)[0].clients.some(({ median }) => median.newestRead === null) && 'a read may miss a write';
+
 /** The points of an implementation, from the network to operation, each with the rules that it stands on. */
-const checklist: readonly (readonly [point: string, rules: readonly string[]])[] = [
-  ['The needs are met', ['needs-not-met']],
-  ['Distances are measured', ['round-trips-assumed']],
-  ['Quorums meet', ['quorum-has-no-effect', 'quorums-do-not-meet', 'writes-do-not-meet', 'even-number-of-voters', 'too-few-for-liars']],
-  ['No single zone stops it', ['majority-in-one-zone', 'all-in-one-zone', 'two-sites-without-witness']],
-  ['Each kind of data has its consistency', ['weaker-than-needed']],
+const checklist: readonly (readonly [point: string, rules: readonly string[], gap?: Gap])[] = [
+  ['The needs are met', ['needs-not-met'], ({ needs }) => Object.keys(needs).length === 0 && 'the plan has no `needs`'],
+  ['Distances are measured', ['round-trips-assumed'], distancesGap],
+  [
+    'Quorums meet',
+    ['quorum-has-no-effect', 'quorums-do-not-meet', 'writes-do-not-meet', 'even-number-of-voters', 'too-few-for-liars'],
+    readsGap,
+  ],
+  ['No single zone stops it', ['majority-in-one-zone', 'all-in-one-zone', 'two-sites-without-witness'], zonesGap],
+  ['Each kind of data has its consistency', ['weaker-than-needed'], ({ data }) => data.length === 0 && 'the plan has no `data`'],
   ['Old answers and retries do no harm', ['no-fencing-tokens', 'unsafe-retries', 'unbounded-caches']],
   ['Failures are tested', ['partitions-untested', 'upgrades-untested', 'restores-untested']],
   ['Lag and leaders are watched', ['lag-unwatched', 'leaders-unwatched']],
@@ -44,8 +65,10 @@ const checklist: readonly (readonly [point: string, rules: readonly string[]])[]
   ['Nodes that answer inconsistently are detected', ['replicas-uncompared']],
 ];
 
-export const checklistOf = (findings: readonly Finding[]): ChecklistPoint[] =>
-  checklist.map(([point, names]) => {
-    const missing = findings.filter(({ rule }) => names.includes(rule.name)).map(({ what }) => what);
+/** With the `plan` of the findings, a point also stays open if the plan does not show it. */
+export const checklistOf = (findings: readonly Finding[], plan?: Plan): ChecklistPoint[] =>
+  checklist.map(([point, names, gap]) => {
+    const broken = findings.filter(({ rule }) => names.includes(rule.name)).map(({ what }) => what);
+    const missing = broken.length > 0 || plan === undefined ? broken : [gap?.(plan) || []].flat();
     return { point, done: missing.length === 0, missing };
   });

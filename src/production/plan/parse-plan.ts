@@ -78,6 +78,7 @@ export function parsePlan(value: unknown, source: string, textOf: (file: string)
     ...mechanismOf(input, validator),
     ...(input.mayLoseWrites === undefined ? {} : { mayLoseWrites: input.mayLoseWrites }),
     nodes,
+    assumedZones: nodes.filter((_, i) => !Array.isArray(input.nodes) || input.nodes[i].zone === undefined).map(({ name }) => name),
     clients,
     regions: positionsOf(input, used, roundTrips, source),
     lost: new Set(),

@@ -96,6 +96,8 @@ export interface Plan {
   /** Whether `needs.survives` accepts the loss of acknowledged writes. The default is true for `quorum`, `causal` and `eventual`. */
   readonly mayLoseWrites?: boolean;
   readonly nodes: readonly PlannedNode[];
+  /** The names of the nodes that the plan gives no zone, so that their `zone` is an assumption. */
+  readonly assumedZones?: readonly string[];
   /** Positions of all regions that nodes and clients name, unless all their round trips are measured. */
   readonly regions: ReadonlyMap<string, Position>;
   /** Share of the requests by region; the shares add up to 1. */
