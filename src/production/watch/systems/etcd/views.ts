@@ -58,12 +58,8 @@ function answerOf(status: Status, all: readonly Status[]): Answer {
   });
   // One list is enough for the graph: the leader's, if it answers.
   const hasList = members === status.members && members.length > 0;
-  const faults = (hasList ? unstarted : []).map(
-    ({ address }): ReportedFault => ({
-      state: 'degraded',
-      reason: `lists a voter that has never started (${address}): start or remove it`,
-    }),
-  );
+  const reasons = hasList ? unstarted.map(({ address }) => `lists a voter that has never started (${address}): start or remove it`) : [];
+  const faults = reasons.map((reason): ReportedFault => ({ state: 'degraded', reason }));
   if (leads(status) && status.alarms.includes('FENCE')) faults.push(leftover(FENCED, `run \`etcdctl --endpoints ${node} alarm disarm\``));
   return {
     node,

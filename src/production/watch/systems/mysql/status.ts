@@ -17,6 +17,8 @@ export interface Channel {
   /** Changes whenever something arrives. */
   readonly received: string;
   readonly delayMs: number;
+  /** The filters that are set, such as `replicate_ignore_db`. */
+  readonly filters?: readonly string[];
 }
 
 /** A write or a commit that has been running for some seconds. */
@@ -45,6 +47,8 @@ export interface MysqlStatus {
   /** How many of these wait for a row. A queue that moves is not counted. */
   readonly rowWaiters?: number;
   readonly replicas: readonly { readonly serverId: number; readonly address: string | null }[] | null;
+  /** The filters of its binary log that are set. */
+  readonly logFilters?: readonly string[] | null;
   /** The statements that failed for another reason than a privilege. */
   readonly unread?: readonly SkippedComparison[];
 }
@@ -54,7 +58,8 @@ export const isUnread = ({ unread = [] }: MysqlStatus, what: string): boolean =>
 const VARIABLES = `SHOW GLOBAL VARIABLES WHERE Variable_name LIKE 'rpl\\_semi\\_sync\\_%' OR Variable_name IN ('version', 'server_id', 'server_uuid',
   'hostname', 'port', 'report_host', 'report_port', 'read_only', 'transaction_read_only', 'tx_read_only',
   'innodb_read_only', 'innodb_force_recovery', 'offline_mode', 'max_connections', 'log_bin',
-  'log_slave_updates', 'gtid_mode', 'wsrep_on', 'group_replication_group_name')`;
+  'log_slave_updates', 'gtid_mode', 'wsrep_on', 'group_replication_group_name', 'slave_skip_errors', 'replica_skip_errors',
+  'slave_exec_mode', 'replica_exec_mode', 'slave_type_conversions', 'replica_type_conversions', 'replicate_events_marked_for_skip')`;
 export const ROW_COUNTERS: readonly string[] = ['handler_write', 'handler_update', 'handler_delete'];
 export const STATEMENT_COUNTERS: readonly string[] = [
   ...['com_insert', 'com_insert_select', 'com_replace', 'com_replace_select', 'com_load'],
@@ -87,6 +92,9 @@ const modern = (name: string): string => name.toLowerCase().replace('master', 's
 const withModernNames = (row: MysqlRow): MysqlRow => Object.fromEntries(Object.entries(row).map(([name, value]) => [modern(name), value]));
 export const addressOf = (host = '', port = ''): string => `${host.includes(':') ? `[${host}]` : host}:${port}`;
 
+const filtersIn = (row: MysqlRow = {}): readonly string[] =>
+  Object.keys(row).filter((name) => (name === 'skip_counter' ? Number(row[name]) > 0 : /^(replicate|binlog)_/.test(name) && row[name]));
+
 function channelOf(row: MysqlRow): Channel {
   const io = row.replica_io_running;
   return {
@@ -99,6 +107,7 @@ function channelOf(row: MysqlRow): Channel {
     applierError: Number(row.last_sql_errno),
     received: `${row.source_log_file} ${row.read_source_log_pos} ${row.replica_received_heartbeats}`,
     delayMs: 1000 * Number(row.sql_delay ?? 0),
+    filters: filtersIn(row),
   };
 }
 
@@ -113,13 +122,13 @@ export const GLOBAL_STATUS = 'global status';
 const valuesOf = (rows: readonly MysqlRow[] | null): MysqlStatus['values'] =>
   Object.fromEntries((rows ?? []).map(({ variable_name: name, value }) => [modern(name ?? ''), value ?? '']));
 
-/** MySQL has the new statements since 8.0.22, and lacks the old ones since 8.4. */
-function statementsFor(version: string): { readonly channels: string; readonly replicas: string } {
+/** MySQL has the new statements since 8.0.22 (for the log, since 8.2), and lacks the old ones since 8.4. */
+function statementsFor(version: string): { readonly channels: string; readonly replicas: string; readonly log: string } {
   const [major = 0, minor = 0, patch = 0] = version.split('.').map((part) => Number.parseInt(part, 10));
-  if (/mariadb/i.test(version)) return { channels: 'SHOW ALL SLAVES STATUS', replicas: 'SHOW SLAVE HOSTS' };
-  return major > 8 || (major === 8 && (minor > 0 || patch >= 22))
-    ? { channels: 'SHOW REPLICA STATUS', replicas: 'SHOW REPLICAS' }
-    : { channels: 'SHOW SLAVE STATUS', replicas: 'SHOW SLAVE HOSTS' };
+  const isFrom = (first: number): boolean => !/mariadb/i.test(version) && major * 10_000 + minor * 100 + patch >= first;
+  const log = isFrom(80_200) ? 'SHOW BINARY LOG STATUS' : 'SHOW MASTER STATUS';
+  if (isFrom(80_022)) return { channels: 'SHOW REPLICA STATUS', replicas: 'SHOW REPLICAS', log };
+  return { channels: /mariadb/i.test(version) ? 'SHOW ALL SLAVES STATUS' : 'SHOW SLAVE STATUS', replicas: 'SHOW SLAVE HOSTS', log };
 }
 
 /** Throws Broken and Refused. */
@@ -155,6 +164,7 @@ export async function readMysqlStatus(session: Pick<MysqlSession, 'query'>): Pro
   const hasLockWaits = waiting !== null && (waiting.length > 0 || Number(values.innodb_row_lock_current_waits ?? 0) !== 0);
   const lockWaits = hasLockWaits ? await ask('lock waits', BLOCKED_WRITERS) : null;
   const replicas = await ask('list of replicas', statements.replicas, true);
+  const log = values.log_bin === 'ON' ? await ask('binary log filters', statements.log, true) : [];
   return {
     isMariadb,
     values,
@@ -169,6 +179,7 @@ export async function readMysqlStatus(session: Pick<MysqlSession, 'query'>): Pro
     })),
     blockedWriters: Number(lockWaits?.[0]?.blocked ?? 0),
     rowWaiters: Number(lockWaits?.[0]?.on_rows ?? 0),
+    logFilters: log === null ? null : filtersIn(log[0]),
     unread,
     replicas:
       replicas?.map(({ server_id: id, host, port }) => ({ serverId: Number(id), address: host ? addressOf(host, port ?? '') : null })) ??

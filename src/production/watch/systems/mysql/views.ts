@@ -46,13 +46,24 @@ function accessOf({ user, status }: MysqlReport): readonly AccessProblem[] {
   ];
 }
 
-function notComparedOf({ isMariadb, values, replicas, unread = [] }: MysqlStatus): readonly SkippedComparison[] {
+function notComparedOf({ isMariadb, values, replicas, logFilters, unread = [] }: MysqlStatus): readonly SkippedComparison[] {
   const privilege = isMariadb ? 'REPLICATION MASTER ADMIN' : 'REPLICATION SLAVE';
   return [
     ...unread,
     ...(replicas === null ? [{ what: 'members', reason: `listing its replicas needs ${privilege}` }] : []),
+    ...(logFilters === null && isMariadb ? [{ what: 'binary log filters', reason: 'that needs BINLOG MONITOR' }] : []),
     ...(values.log_bin === 'ON' ? [] : [{ what: 'own writes', reason: 'it has no binary log' }]),
   ];
+}
+
+/** Settings with which a replica drops or alters changes. */
+const LOSSY = /^replica\w+(skip_errors=(?!OFF$).|exec_mode=IDEMPOTENT|type_conversions=.*ALL_LOSSY|marked_for_skip=FILTER)/;
+
+/** GTIDs also count the changes that were left out, so equal histories then prove nothing about the data. */
+function filterFaults({ values, channels, logFilters }: MysqlStatus, isReplica: boolean): readonly ReportedFault[] {
+  const lossy = Object.keys(values).filter((name) => LOSSY.test(`${name}=${values[name]}`));
+  const names = [...(isReplica ? [...(channels ?? []).flatMap(({ filters = [] }) => filters), ...lossy] : []), ...(logFilters ?? [])];
+  return names.length === 0 ? [] : [{ state: 'degraded', reason: `filters or skips changes (${names.join(', ')}), so data may differ` }];
 }
 
 export class MysqlViews {
@@ -136,6 +147,7 @@ function answerOf(report: MysqlReport, follows: Link | null, primary: MysqlRepor
     (follows === null || status.channels?.length === 1);
   const history = historyOf(status, isComparable ? primary.status : status, follows?.state === 'live');
   const writable: ReportedFault = { state: 'degraded', reason: 'is a replica that clients can write to (set read_only)' };
+  const faults = follows === null ? sourceFaults(status, backupWait) : isReadOnly(status) ? [] : [writable];
   const delayMs = Math.max(0, ...(status.channels ?? []).map((channel) => channel.delayMs));
   return {
     node,
@@ -150,8 +162,9 @@ function answerOf(report: MysqlReport, follows: Link | null, primary: MysqlRepor
     ...(isComparable ? { history } : {}),
     ...(isUnread(status, GTIDS) ? { unknown: ['position', 'history', 'committed'] } : {}),
     ...(follows === null
-      ? { commit: commitOf(status, backupWait), committed: ownWrites, faults: sourceFaults(status, backupWait) }
-      : { follows, faults: isReadOnly(status) ? [] : [writable], ...(delayMs === 0 ? {} : { delayMs }) }),
+      ? { commit: commitOf(status, backupWait), committed: ownWrites }
+      : { follows, ...(delayMs === 0 ? {} : { delayMs }) }),
+    faults: [...faults, ...filterFaults(status, follows !== null)],
     members: topology.unconfiguredAt(report),
     access: accessOf(report),
     notCompared: notComparedOf(status),

@@ -29,26 +29,24 @@ const archivingFaults = {
 } as const;
 
 const FENCE_SETTINGS = ['synchronous_standby_names', 'default_transaction_read_only', 'autovacuum', 'wal_keep_size'];
-const UNFENCE = `delete the block "lightcone recover" from its pg_hba.conf, run \`${FENCE_SETTINGS.map((name) => `ALTER SYSTEM RESET ${name}; `).join('')}\
-SELECT pg_reload_conf();\` in ${FENCE_DATABASE}, and set your own values of these again`;
+const RESET = `${FENCE_SETTINGS.map((name) => `ALTER SYSTEM RESET ${name}; `).join('')}SELECT pg_reload_conf();`;
+const UNFENCE = `delete the marked block of pg_hba.conf, run \`${RESET}\` in ${FENCE_DATABASE}, and set your own values of these again`;
 
 function faultsOf(status: Status): readonly ReportedFault[] {
-  const { isPaused, archiving, isFull, isStandby, areDatabasesClosed } = status;
+  const { isPaused, archiving, isFull, isStandby, areDatabasesClosed, slotLimits } = status;
   const commits = !isStandby && commitVerdict(status).commit.can !== 'no';
-  const missing = commits ? findMissingStandbys(status) : [];
-  const lesser = [...(isPaused ? ['has paused its replay of WAL'] : []), ...(archiving == null ? [] : [archivingFaults[archiving]])];
-  if (missing.length > 0)
-    lesser.push(`has no standby named ${listed(missing)}, which synchronous_standby_names lists (check application_name)`);
+  const missing = commits ? listed(findMissingStandbys(status)) : '';
+  const slots = listed(Object.entries(slotLimits ?? {}).flatMap(([slot, limit]) => (status.position > limit ? [slot] : [])));
+  const when = (holds: unknown, state: ReportedFault['state'], reason: string): ReportedFault[] => (holds ? [{ state, reason }] : []);
   return [
-    ...(commits && areDatabasesClosed === true
-      ? [{ state: 'cannot-write', reason: 'has closed every database of applications to connections' } as const]
-      : []),
-    ...(commits && status.admitsOnlyWatcher === true
-      ? [{ state: 'cannot-write', reason: 'admits nobody but the watcher (pg_hba.conf)' } as const]
-      : []),
-    ...(isFull === true ? [{ state: 'cannot-write', reason: 'takes no more connections, except reserved ones' } as const] : []),
+    ...when(commits && areDatabasesClosed, 'cannot-write', 'has closed every database of applications to connections'),
+    ...when(commits && status.admitsOnlyWatcher, 'cannot-write', 'admits nobody but the watcher (pg_hba.conf)'),
+    ...when(isFull, 'cannot-write', 'takes no more connections, except reserved ones'),
     ...(status.synchronousNames === FENCE_STANDBY ? [leftover(FENCED, UNFENCE)] : []),
-    ...(lesser.length === 0 ? [] : [{ state: 'degraded', reason: listed(lesser) } as const]),
+    ...when(isPaused, 'degraded', 'has paused its replay of WAL'),
+    ...when(archiving, 'degraded', archivingFaults[archiving ?? 'failing']),
+    ...when(missing, 'degraded', `has no standby named ${missing}, which synchronous_standby_names lists (check application_name)`),
+    ...when(slots, 'degraded', `holds WAL back for the slot ${slots} (start its consumer, or use pg_drop_replication_slot)`),
   ];
 }
 

@@ -134,7 +134,10 @@ export const parts = {
   slots: part(
     'replication slots',
     'pg_replication_slots',
-    `(SELECT coalesce(json_agg(slot_name), '[]') FROM pg_replication_slots WHERE slot_type = 'logical') AS "logicalSlots"`,
+    `(SELECT coalesce(json_agg(slot_name), '[]') FROM pg_replication_slots WHERE slot_type = 'logical') AS "logicalSlots",
+    (SELECT json_object_agg(slot_name, least(restart_lsn - '0/0' + pg_size_bytes(current_setting('max_wal_size')),
+        CASE WHEN NOT active AND NOT standby THEN coalesce(confirmed_flush_lsn, restart_lsn) - '0/0' + ${2 ** 24} END))
+      FROM pg_replication_slots WHERE restart_lsn IS NOT NULL) AS "slotLimits"`,
   ),
   subscriptions: part(
     'subscriptions',

@@ -78,6 +78,8 @@ export interface Status {
   readonly delayMs: number;
   readonly senders: readonly Sender[];
   readonly logicalSlots: readonly string[];
+  /** By slot, the position beyond which it holds WAL back. Failover managers advance a standby's unused slots only now and then. */
+  readonly slotLimits?: { readonly [slot: string]: number } | null;
   readonly subscriptions: readonly Subscription[];
   readonly synchronousNames: string;
   /** Whether a session has waited for a synchronous standby in a statement that began more than 2 s ago. */

@@ -35,8 +35,7 @@ function isFull(info: Fields): boolean {
 /** The fence of a recovery outlasts the resync, and then stops the writes of a replica that is promoted. */
 export async function fenceFaults(info: Fields, setting: Setting, user: string): Promise<readonly ReportedFault[]> {
   const needed = info.min_slaves_good_slaves === undefined ? '0' : await setting('min-slaves-to-write');
-  if (needed === String(FENCE_REPLICAS))
-    return [leftover(FENCED, 'send it `CONFIG SET min-replicas-to-write 0` (or your own value) and `CONFIG REWRITE`')];
+  if (needed === String(FENCE_REPLICAS)) return [leftover(FENCED, 'send it `CONFIG SET min-replicas-to-write 0` and `CONFIG REWRITE`')];
   const reason = `does not show how many replicas a write would need after a failover (ACL SETUSER ${user} +config|get)`;
   return needed === null && info.role !== 'master' ? [{ state: 'degraded', reason }] : [];
 }

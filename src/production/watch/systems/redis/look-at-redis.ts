@@ -70,7 +70,7 @@ export class RedisCollector {
   #read(nodes: readonly string[], timeoutMs: number): Promise<readonly (Reading | View)[]> {
     const isWatched = (server: Fields): boolean => this.#readers.has(addressIn(server)) || this.#isConfigured(server.runid ?? '');
     const read = async (node: string): Promise<Reading | View> => {
-      const one = await (this.#readers.get(node) as RedisReader).read(timeoutMs, isWatched);
+      const one = await (this.#readers.get(node) as RedisReader).read(timeoutMs, isWatched, this.#sentinels.size > 0);
       if (isReading(one)) this.#ids.set(node, [one.info.run_id, myselfIn(one)?.id]);
       if (isReading(one) ? one.service !== undefined : one.membership === 'monitor') this.#sentinels.add(node);
       return one;
@@ -110,9 +110,5 @@ export class RedisCollector {
 /** Returns the view of each server, in the order of the addresses. A server that does not answer within `timeoutMs` is silent. */
 export async function lookAtRedis(servers: readonly ServerAddress[], timeoutMs: number): Promise<readonly View[]> {
   const collector = new RedisCollector(servers);
-  try {
-    return await collector.look(timeoutMs);
-  } finally {
-    collector.close();
-  }
+  return await collector.look(timeoutMs).finally(() => collector.close());
 }

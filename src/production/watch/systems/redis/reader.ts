@@ -1,6 +1,6 @@
 /** Reads what one Redis server or Sentinel says, and remembers what the next reading is compared with. */
 import { nodeAt, type RedisAddress, RedisConnection, type RedisReply, redisFields } from '../../../../clusters/adapters/index.ts';
-import type { AccessProblem, Answer, ReportedFault, Silence, StoredData, View } from '../../polling/view.ts';
+import type { AccessProblem, Answer, ReportedFault, Silence, SkippedComparison, StoredData, View } from '../../polling/view.ts';
 import { clockReading } from '../clock-reading.ts';
 import { Renewal } from '../renewal.ts';
 import { isOutage, silenceOf, turnsClientsAway } from '../silence.ts';
@@ -14,6 +14,8 @@ import { storedOf } from './stored.ts';
 /** `CLUSTER NODES` is long. It is read when `CLUSTER INFO` or the role changes, and at this interval. */
 const NODES_MS = 30_000;
 const RENEW_MS = 4000;
+/** Sentinel changes a role in one transaction (`sentinelSendSlaveOf`), which an unknown command aborts. */
+const FAILOVER_COMMANDS = ['SLAVEOF', 'CONFIG', 'CLIENT'];
 const CLUSTER_FIELDS = ['state', 'slots_assigned', 'slots_fail', 'known_nodes', 'size', 'current_epoch', 'my_epoch'];
 
 /** A primary that a Sentinel monitors. */
@@ -38,6 +40,7 @@ export interface Reading {
   readonly stored?: StoredData;
   readonly stall?: Stall;
   readonly faults?: readonly ReportedFault[];
+  readonly notCompared?: readonly SkippedComparison[];
   /** It has turned a client away since the previous reading. */
   readonly hasRejected?: boolean;
   /** The commands that it refused. */
@@ -77,6 +80,7 @@ export class RedisReader {
   #access: AccessProblem[] = [];
   #before: Fields | null = null;
   #stored: StoredData | undefined;
+  #commands: { readonly key: string; readonly reply: RedisReply } | null = null;
   #nodes: { readonly key: string; readonly untilMs: number; readonly nodes: readonly ClusterNode[] } | null = null;
 
   constructor(address: RedisAddress) {
@@ -85,14 +89,15 @@ export class RedisReader {
   }
 
   /** `isWatched` tells whether a server that a Sentinel names is one of this cluster. */
-  async read(timeoutMs: number, isWatched: (server: Fields) => boolean): Promise<Reading | View> {
+  async read(timeoutMs: number, isWatched: (server: Fields) => boolean, hasSentinels: boolean): Promise<Reading | View> {
     const { node, user = 'default', isSentinel } = this.#address;
     // A full server shows that in INFO, and a client would take the watcher's place.
     if (this.#renewal.takeTurn() && !isNearlyFull(this.#before ?? {})) this.#connection.close();
     this.#connection.begin(timeoutMs);
     this.#access = [];
     try {
-      return await this.#read(isWatched);
+      const one = await this.#read(isWatched);
+      return hasSentinels && isReading(one) && one.service === undefined ? await this.#withFailoverCommands(one) : one;
     } catch (error) {
       if (!(error instanceof Failure)) throw error;
       if (error.isTurnedAway) return turnsClientsAway(node, error.code);
@@ -105,6 +110,21 @@ export class RedisReader {
         grant: `ACL SETUSER ${user} +info${this.#before?.cluster_enabled === '1' ? ' +cluster|info +cluster|nodes' : more}`,
       };
     }
+  }
+
+  /** Adds what keeps Sentinel from changing the server's role. Commands are renamed only at a start, so they are seldom read. */
+  async #withFailoverCommands(reading: Reading): Promise<Reading> {
+    const key = `${reading.info.run_id} ${Math.floor(performance.now() / NODES_MS)}`;
+    if (this.#commands?.key !== key) {
+      const result = await this.#connection.ask('COMMAND', 'INFO', ...FAILOVER_COMMANDS);
+      if ('code' in result && !isRefusal(result.code)) throw new Failure(result);
+      this.#commands = { key, reply: 'reply' in result ? result.reply : null };
+    }
+    const { reply } = this.#commands;
+    if (!Array.isArray(reply)) return { ...reading, notCompared: [{ what: 'failover commands', reason: 'that needs +command|info' }] };
+    const missing = FAILOVER_COMMANDS.filter((_, i) => reply[i] === null).join(' and ');
+    const reason = `has renamed or disabled ${missing}, so a failover fails unless every Sentinel has the new name (rename-command)`;
+    return missing === '' ? reading : { ...reading, faults: [...(reading.faults ?? []), { state: 'degraded', reason }] };
   }
 
   /** Makes the next reading fetch the nodes of the cluster. */

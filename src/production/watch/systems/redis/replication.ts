@@ -40,11 +40,8 @@ export function sourceOf(replica: Reading, all: readonly Reading[], nodes: Reado
 
 function linkOf({ info }: Reading, server: string): Link {
   if (info.master_link_status === 'up') return { server, state: 'live', idleMs: 1000 * Number(info.master_last_io_seconds_ago ?? 0) };
-  return {
-    server,
-    state: 'down',
-    reason: info.master_sync_in_progress === '1' ? 'is still copying all data' : 'has no link to its source',
-  };
+  const reason = info.master_sync_in_progress === '1' ? 'is still copying all data' : 'has no link to its source';
+  return { server, state: 'down', reason };
 }
 
 /** Its replicas that are not configured. They count only if there are more replicas than configured servers that could be them. */
@@ -70,7 +67,7 @@ function faultsOf(reading: Reading): readonly ReportedFault[] {
 
 /** `sources`: the source of each replica that answers, by its `node`. */
 export function replicationView(reading: Reading, sources: ReadonlyMap<string, string>, nodes: ReadonlySet<string>): Answer {
-  const { node, info, clock, isEmpty, stored, writability } = reading;
+  const { node, info, clock, isEmpty, stored, writability, notCompared } = reading;
   const access = [...(writability?.access ?? []), ...(reading.access ?? [])];
   const leads = isPrimary(reading);
   const source = sources.get(node) ?? '';
@@ -98,6 +95,7 @@ export function replicationView(reading: Reading, sources: ReadonlyMap<string, s
     ...(leads ? writability : { follows: linkOf(reading, source) }),
     faults: faultsOf(reading),
     ...(access.length === 0 ? {} : { access }),
+    ...(notCompared === undefined ? {} : { notCompared }),
     ...clock,
   };
 }
