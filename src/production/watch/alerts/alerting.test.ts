@@ -165,6 +165,66 @@ it('rules of your own: a limit for a measure, or another one in place of a usual
   ]);
 });
 
+it('a rule with the label `cluster` fires for that cluster only', async () => {
+  const receiver = told();
+  const rules = ['orders', 'users'].map(
+    (cluster) =>
+      ({ name: cluster, when: { measure: 'acting_leaders', labels: { cluster }, over: 0 }, forMs: 0, severity: 'page' }) as const,
+  );
+  await run(receiver, (_second, atMs) => healthy(atMs), 2, { rules });
+  expect(receiver.messages).toEqual(['0: +orders']);
+});
+
+describe('one incident is one page', () => {
+  const burning = (window: string) => ({ name: 'error_budget_burn', labels: { window }, value: 20 });
+  const ticket = (kind: Trouble['kind'], node: string): Trouble => trouble(START_MS, { kind, severity: 'ticket', nodes: [node] });
+  const lost = trouble(START_MS, { kind: 'lost-write', nodes: ['a'] });
+
+  /** A split brain of 20 s. Its canary's lost and late writes are still reported after the recovery. */
+  const incident = (second: number, atMs: number): Observation =>
+    healthy(atMs, {
+      troubles: [
+        ...(second < 20 ? [trouble(START_MS)] : []),
+        ...(second >= 10 && second < 50 ? [ticket('stale-information', 'b'), ticket('second-primary', 'a')] : []),
+        ...(second >= 15 ? [lost] : []),
+      ],
+      measures: [...(second >= 40 ? [burning('1h')] : []), ...(second >= 100 ? [burning('6h')] : [])],
+    });
+
+  async function sent(make: Parameters<typeof run>[1], more: Partial<AlertingOptions> = {}): Promise<readonly string[]> {
+    const begun: string[] = [];
+    const send: Receiver['send'] = async ({ alerts }, nowMs) => {
+      for (const { name, severity, endsMs } of alerts) if (endsMs === null) begun.push(`${(nowMs - START_MS) / 1000}: ${name} ${severity}`);
+    };
+    await run(told({ send, groupMs: 0 }), make, 120, more);
+    return begun;
+  }
+
+  it('the symptoms of a split brain are held back, and what outlasts it is a ticket', async () => {
+    expect(await sent(incident)).toEqual([
+      '0: split-brain page',
+      '15: lost-write ticket',
+      '80: late-writes ticket',
+      '100: late-writes ticket',
+    ]);
+  });
+
+  it('a silenced split brain holds nothing back', async () => {
+    const begun = await sent(incident, { silences: [{ alert: 'split-brain' }] });
+    expect(begun.slice(0, 3)).toEqual(['10: stale-information ticket', '10: second-primary ticket', '15: lost-write page']);
+  });
+
+  it('an outage, a primary that has lost its data, and another cluster still page', async () => {
+    const problems = [{ state: 'data-loss', nodes: ['a'], sentence: lost.sentence }] as const;
+    const begun = await sent((second, atMs) => {
+      if (second === 1) return healthy(atMs, { cluster: 'users', troubles: [lost] });
+      const troubles = [trouble(START_MS), ...(second > 1 ? [trouble(START_MS, { kind: 'cannot-write' }), lost] : [])];
+      return healthy(atMs, { troubles, finding: { state: 'data-loss', sentence: '', evidence: [], problems } });
+    });
+    expect(begun.toSorted()).toEqual(['0: split-brain page', '1: lost-write page', '2: cannot-write page', '2: lost-write page']);
+  });
+});
+
 const silentB = trouble(START_MS, { kind: 'server-silent', severity: 'ticket', nodes: ['b'] });
 
 it('a receiver of whole groups also gets the alerts that still fire', async () => {

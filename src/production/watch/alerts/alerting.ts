@@ -101,7 +101,7 @@ export class Alerting {
 
   take(observation: Observation): void {
     this.#nowMs = observation.atMs;
-    const changes = this.#judge.judge(observation);
+    const changes = this.#judge.judge(observation, this.#silences);
     const firing = this.#judge.firing();
     for (const delivery of this.#deliveries) delivery.take(changes, firing, observation.atMs);
     // A request leaves only after this, so no receiver has an alert that a crash would forget.

@@ -5,11 +5,19 @@
 import { measuresOf } from '../http/metrics.ts';
 import type { Observation } from '../polling/observation.ts';
 import { type Alert, keyOf } from './alert.ts';
+import { type AlertSilence, isSilenced } from './delivery.ts';
 import { isHidden, isTooEarly, type Seen } from './doubt.ts';
 import { type AlertRule, type Match, matches } from './rule.ts';
 
 /** So long without the trouble, and it is over. */
 export const KEEP_MS = 60_000;
+
+/** These are computed from past polls, and so outlast their cause. */
+const AFTER_EFFECTS = ['lost-write', 'spreading-inconsistency', 'late-writes'];
+const OF_LOSS = [...AFTER_EFFECTS, 'stale-information', 'replica-diverged', 'replica-detached'];
+const OF_SPLIT_BRAIN = [...OF_LOSS, 'contradiction', 'second-primary', 'partition', 'degraded'];
+/** By the name of a page, the alerts that it explains. An outage is never among them, because it needs another action. */
+const symptoms = new Map(Object.entries({ 'split-brain': OF_SPLIT_BRAIN, 'lost-write': OF_LOSS, 'late-writes': ['late-writes'] }));
 
 interface Known {
   readonly alert: Alert;
@@ -18,6 +26,8 @@ interface Known {
   readonly fires: boolean;
   /** An earlier process raised it, and this one has not found its trouble yet. */
   readonly isResumed?: boolean;
+  /** It is the after-effect of an incident that has paged, and so is only a ticket. */
+  readonly isAfterEffect?: boolean;
 }
 
 export class AlertJudge {
@@ -39,12 +49,12 @@ export class AlertJudge {
     return [...this.#known.values()].filter(({ fires }) => fires).map(({ alert }) => alert);
   }
 
-  /** Alerts that have begun or are over with this observation. */
-  judge(observation: Observation): readonly Alert[] {
+  /** Alerts that have begun or are over with this observation. A silenced page explains no other alert. */
+  judge(observation: Observation, silences: readonly AlertSilence[] = []): readonly Alert[] {
     const { cluster, atMs } = observation;
     const measures = measuresOf(observation);
     const begun = this.#rules.flatMap((rule) =>
-      matches(rule, observation, measures).flatMap((match) => this.#matched(rule, match, observation)),
+      matches(rule, observation, measures).flatMap((match) => this.#matched(rule, match, observation, silences)),
     );
     this.#keepDoubtful(observation);
     const over = [...this.#known].flatMap(([key, { alert, lastMs, fires }]) => {
@@ -69,14 +79,24 @@ export class AlertJudge {
     }
   }
 
-  #matched(rule: AlertRule, { sinceMs, severity, ...said }: Match, { cluster, atMs }: Observation): readonly Alert[] {
+  /** One incident is one page: a symptom waits until its cause is over. Lost writes never wait, and page if the graph shows the loss. */
+  #matched(rule: AlertRule, { sinceMs, ...said }: Match, observation: Observation, silences: readonly AlertSilence[]): readonly Alert[] {
+    const { cluster, atMs, finding } = observation;
     const key = keyOf({ name: rule.name, cluster, labels: said.labels });
     const known = this.#known.get(key);
+    const explains = ({ alert, fires, isAfterEffect }: Known): boolean =>
+      isAfterEffect ? alert.name === rule.name : fires && alert.severity === 'page' && (symptoms.get(alert.name) ?? []).includes(rule.name);
+    const causes = [...this.#known.values()].filter((other) => other !== known && other.alert.cluster === cluster && explains(other));
+    const told = known?.fires ? [] : causes.filter(({ alert }) => !isSilenced(alert, silences, atMs));
+    const waits = rule.name !== 'lost-write' && told.some(({ alert }) => alert.name !== rule.name);
+    const isDataLoss = finding.problems?.some(({ state, sentence }) => state === 'data-loss' && sentence === said.sentence);
+    const isAfterEffect = !isDataLoss && (known?.isAfterEffect || (told.length > 0 && AFTER_EFFECTS.includes(rule.name)));
+    const severity = isAfterEffect ? 'ticket' : said.severity;
     const startsMs = known?.alert.startsMs ?? sinceMs;
     const alert: Alert = { ...said, name: rule.name, cluster, severity, startsMs, endsMs: null, link: this.#linkTo(rule) };
     const firstMs = known?.firstMs ?? atMs;
-    const fires = known?.fires === true || atMs - firstMs >= rule.forMs;
-    this.#known.set(key, { alert, firstMs, lastMs: atMs, fires });
+    const fires = known?.fires === true || (!waits && atMs - firstMs >= rule.forMs);
+    this.#known.set(key, { alert, firstMs, lastMs: atMs, fires, isAfterEffect });
     const isWorse = severity === 'page' && known?.alert.severity === 'ticket';
     return fires && (known?.fires !== true || known.isResumed === true || isWorse) ? [alert] : [];
   }

@@ -49,11 +49,11 @@ function beyond({ over, below }: Threshold, value: number): string | null {
   return below !== undefined && value < below ? `below ${below}` : null;
 }
 
-function thresholdMatches(threshold: Threshold, severity: Severity, { atMs }: Observation, measures: readonly Measure[]): Match[] {
+function thresholdMatches(threshold: Threshold, severity: Severity, { atMs, cluster }: Observation, measures: readonly Measure[]): Match[] {
   const wanted = Object.entries(threshold.labels ?? {});
   const own = measures.filter(({ name }) => name === threshold.measure);
   return own.flatMap(({ name, labels, value }) => {
-    if (wanted.some(([label, text]) => labels[label] !== text)) return [];
+    if (wanted.some(([label, text]) => ({ cluster, ...labels })[label] !== text)) return [];
     const how = beyond(threshold, value);
     if (how === null) return [];
     const whose = Object.values(labels).length === 0 ? '' : ` (${Object.values(labels).join(', ')})`;
