@@ -1,7 +1,7 @@
 /** What `lightcone watch` is to watch: servers on the command line, or the clusters of a configuration. */
 import { dirname, resolve } from 'node:path';
 import { type DocumentKind, readDocument, textOf } from '../../base/node/yaml-document.ts';
-import { EVERY_MS, parseWatch, TIMEOUT_MS, type WatchConfiguration, watchedSystem } from '../../production/watch/index.ts';
+import { EVERY_MS, parseWatch, TIMEOUT_MS, type WatchConfiguration, watchedSystem, withLiveRules } from '../../production/watch/index.ts';
 import { type Arguments, usageError } from '../shell/arguments.ts';
 import { parseTime } from '../shell/duration.ts';
 import { fileText } from '../shell/file-text.ts';
@@ -14,7 +14,8 @@ const watchDocument: DocumentKind = { code: 'LC_WATCH', name: 'configuration' };
 export async function configurationIn(path: string, environment: Io['environment']): Promise<WatchConfiguration> {
   const secrets = { environment, textOf: (file: string) => fileText(resolve(dirname(path), file)) };
   const text = await textOf(path, watchDocument);
-  const configuration = readDocument(text, path, watchDocument, (value, source) => parseWatch(value, source, secrets));
+  const parse = (value: unknown, source: string): WatchConfiguration => withLiveRules(parseWatch(value, source, secrets), source);
+  const configuration = readDocument(text, path, watchDocument, parse);
   const { recording } = configuration;
   return recording === undefined
     ? configuration

@@ -123,6 +123,15 @@ it('open alerts outlive kill -9 without any option, and those of a cluster that 
   expect(readdirSync(join(folder, 'state/lightcone'))).toEqual([]);
 });
 
+it('the section `http` of a configuration starts the server without a warning', async () => {
+  const config = { watch: 1, clusters: { keys: { servers: [await leader('1')] } }, http: { port: 0 } };
+  writeFileSync(join(folder, 'http.json'), JSON.stringify(config));
+  const watch = commandIn(folder).started('watch --config http.json');
+  await expect.poll(() => watch.out(), PATIENCE).toContain('One truth');
+  watch.child.kill('SIGINT');
+  expect((await watch.ended).err).toMatch(/^HTTP: \S+\ninterrupted: .*\n$/);
+});
+
 it('--alert-state refuses a file with other contents, and leaves it as it is', async () => {
   const [path, io] = [join(folder, 'notes.json'), recordingIo()];
   writeFileSync(path, '{"mine":1}');

@@ -85,7 +85,8 @@ async function openHttp(
   if (address === undefined) return null;
   const token = httpToken(args, io) ?? http?.token ?? null;
   const server = await startWatchServer({
-    ...address,
+    host: address.host,
+    port: address.port,
     token,
     lookMs: Math.max(everyMs, timeoutMs),
     rules: rulesWith(alerts?.rules ?? []),

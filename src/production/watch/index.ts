@@ -25,23 +25,15 @@ export { httpReceiver, type ReceiverKind, receiverKinds } from './alerts/receive
 export type { AlertRule, Condition, Runbook, Threshold } from './alerts/rule.ts';
 export { runbookText } from './alerts/runbook-text.ts';
 export type { WatchedCluster } from './configuration/clusters.ts';
+export { withLiveRules } from './configuration/dead-rules.ts';
 export { parseWatch, type WatchConfiguration } from './configuration/parse.ts';
 export { watchReference } from './configuration/reference.ts';
 export { watchSchema } from './configuration/schema.ts';
 export type { About, Detector, Suspicion } from './detectors/detector.ts';
-export {
-  FENCE_DATABASE,
-  FENCE_MEMBER,
-  FENCE_REPLICAS,
-  FENCE_STANDBY,
-  FENCED,
-  PAUSE_KEY,
-  PAUSE_SYNCS,
-  recoveryLeftovers,
-} from './graph/fences.ts';
+export { FENCE_DATABASE, FENCE_MEMBER, FENCE_REPLICAS, FENCE_STANDBY, FENCED, PAUSE_KEY, PAUSE_SYNCS } from './graph/fences.ts';
 export { type AnsweringServer, type GraphServer, holdsData, isAnswering, type ReplicationGraph, replicationGraph } from './graph/graph.ts';
 export { type Fork, lineageOf } from './graph/lineage.ts';
-export { type Finding, findingOf, findTruth } from './graph/one-truth.ts';
+export { type Finding, findingOf, findTruth, recoveryLeftovers } from './graph/one-truth.ts';
 export type { QuorumHealth } from './graph/quorum-health.ts';
 export { STALE_MS, Staleness } from './graph/staleness.ts';
 export { exitCodeOf, type State } from './graph/state.ts';

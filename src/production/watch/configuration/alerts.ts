@@ -28,7 +28,7 @@ const receiverSchema: JsonSchema = {
 
 const silenceSchema: JsonSchema = {
   type: 'object',
-  description: 'alerts that fit all of its fields',
+  description: 'alerts that fit all of its fields; `until` alone is refused',
   properties: {
     alert: text('the name of the alert, such as split-brain'),
     cluster: text('the name of the cluster'),
@@ -111,14 +111,19 @@ function ruleOf([name, rule]: readonly [string, RuleInput], validator: Validator
   return { name, when, forMs, severity, ...(link === undefined ? {} : { link }) };
 }
 
+/** The year comes first, the month has a name, or the day cannot be a month. `Date.parse` reads 02.01.2027 as February. */
+const UNAMBIGUOUS_DATE = /^\d{4}\D\d|^(?=.*\d{4}).*(jan|feb|mar|apr|may|jun|jul|aug|sep|oct|nov|dec)|^\d\d?\D(1[3-9]|[23]\d)\D\d{4}/i;
+
 /** Throws LC_USAGE for an address, and the validator's error for anything else. */
 export function alertsOf(input: AlertsInput, secrets: Secrets, validator: Validator): AlertsConfiguration {
   const { to = {}, silences = [], rules = {}, objective = {} } = input;
   return {
     receivers: receiverKinds.flatMap((kind) => (to[kind] === undefined ? [] : [receiverOf(kind, to[kind], secrets, validator)])),
     silences: silences.map(({ until, ...silence }, i) => {
-      const untilMs = until === undefined ? Number.POSITIVE_INFINITY : Date.parse(until);
-      if (Number.isNaN(untilMs)) validator.refuse(`alerts.silences[${i}].until`, 'must be a time such as 2027-01-31T12:00:00Z', until);
+      const path = `alerts.silences[${i}]`;
+      const untilMs = until === undefined ? Number.POSITIVE_INFINITY : UNAMBIGUOUS_DATE.test(until) ? Date.parse(until) : Number.NaN;
+      if (Number.isNaN(untilMs)) validator.refuse(`${path}.until`, 'must be a time such as 2027-01-31T12:00:00Z', until);
+      if (Object.keys(silence).length === 0) validator.refuse(path, 'mutes every alert: add `alert`, `cluster` or `node`', undefined);
       return { ...silence, untilMs };
     }),
     rules: Object.entries(rules).map((entry) => ruleOf(entry, validator)),

@@ -1,6 +1,5 @@
 /** The marks by which the monitor recognises a fence or a pause of `lightcone recover`. */
-import { hasAnswered, type ReportedFault } from '../polling/view.ts';
-import type { ReplicationGraph } from './graph.ts';
+import type { ReportedFault } from '../polling/view.ts';
 
 /** PostgreSQL: the name of a synchronous standby that does not exist. */
 export const FENCE_STANDBY = 'lightcone_fence';
@@ -24,9 +23,3 @@ export const leftover = (what: string, remedy: string): ReportedFault => ({
   isLeftover: true,
   reason: `${what}. If that was interrupted, run the same command again. Without its folder, and once only one primary is left, ${remedy}`,
 });
-
-/** One sentence for each fence or pause of a recovery that is in force, with the ways to end it. */
-export const recoveryLeftovers = ({ servers }: ReplicationGraph): readonly string[] =>
-  servers.flatMap(({ node, view }) =>
-    (hasAnswered(view) ? (view.faults ?? []) : []).flatMap(({ isLeftover, reason }) => (isLeftover ? [`${node} ${reason}.`] : [])),
-  );

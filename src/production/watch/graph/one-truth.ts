@@ -66,3 +66,9 @@ export function withTroubles(finding: Finding, troubles: readonly Trouble[], vie
 /** Compares the views of all servers, taken at the same time. `needsMajority`: whether a write needs a majority of the voters. */
 export const findTruth = (views: readonly View[], words: Words = postgresWords, needsMajority = false): Finding =>
   findingOf(replicationGraph(views), words, needsMajority);
+
+/** One sentence for each fence or pause of a recovery that is in force, with the ways to end it. */
+export const recoveryLeftovers = ({ servers }: ReplicationGraph): readonly string[] =>
+  servers
+    .filter(isAnswering)
+    .flatMap(({ node, view }) => (view.faults ?? []).flatMap(({ isLeftover, reason }) => (isLeftover ? [`${node} ${reason}.`] : [])));

@@ -52,6 +52,8 @@ const renamed: ReadonlyMap<string, string> = new Map([
   ['convergence_seconds', 'convergence_duration_seconds'],
 ]);
 
+export const measureNames: readonly string[] = [...Object.keys(help), ...renamed.keys()];
+
 function viewMeasures({ views }: Observation): Measure[] {
   return views.flatMap((view): Measure[] => {
     const labels = { node: view.node };
