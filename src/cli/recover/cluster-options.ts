@@ -19,6 +19,7 @@ export function clusterOptions(args: Arguments, io: Io): ClusterOptions {
     timeoutMs: timeout === undefined ? TIMEOUT_MS : parseTime('timeout', timeout),
     hasCopy: args.has('have-copy'),
     isSameCluster: args.has('same-cluster'),
+    acceptedRestart: args.text('accept-restart'),
     hasManualRoles: args.has('manual-roles'),
     isAcknowledged: args.has('acknowledged'),
     tlsFiles: Object.fromEntries(tlsNames.map((name) => [name, resolve(args.text(`tls-${name}`) as string)])),

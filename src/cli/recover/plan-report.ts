@@ -1,11 +1,15 @@
 /** The plan as `lightcone recover` prints it: the sides, the proposal with its reasons, the steps, and the command that applies them. */
 import {
   type Assessment,
+  adviseInherit,
+  amountOf,
+  doubtAbout,
   fingerprintOf,
   type HostCommands,
   movedBy,
   planOf,
   printable,
+  proposalOf,
   type RecoverableCluster,
   type Side,
   type Situation,
@@ -20,7 +24,7 @@ import { withoutPassword } from './cluster-options.ts';
 import { obstaclesOf } from './obstacles.ts';
 
 /** The options that the command of `--apply` needs too. */
-const CARRIED: readonly string[] = ['hosts', 'folder', 'timeout', 'wait', 'tls-ca', 'tls-cert', 'tls-key'];
+const CARRIED: readonly string[] = ['hosts', 'folder', 'accept-restart', 'timeout', 'wait', 'tls-ca', 'tls-cert', 'tls-key'];
 
 export function applyCommand(args: Arguments, keep: string, fingerprint: string | null): string {
   const carried = CARRIED.flatMap((name) => (args.has(name) ? [`--${name}`, args.text(name) as string] : []));
@@ -40,6 +44,12 @@ function forkLines({ sides }: Situation, { words, position }: WatchedSystem): re
   );
 }
 
+export function dataLine(side: Side, sides: readonly Side[]): string {
+  const doubt = doubtAbout(side, sides);
+  const warning = doubt === null ? '' : ` It MAY HAVE LOST DATA: it ${doubt}.`;
+  return `${side.node} holds ${amountOf(side)}. Latest write: ${side.data?.latestWrite ?? 'unknown'}.${warning}`;
+}
+
 export function sidesSection(situation: Situation, system: WatchedSystem): Section {
   const { words, position, unit } = system;
   const row = (side: Side): readonly string[] => [
@@ -51,7 +61,8 @@ export function sidesSection(situation: Situation, system: WatchedSystem): Secti
     side.followers.join(' ') || 'none',
   ];
   const head = ['side', 'role', words.epoch, 'position', 'since the fork', 'followers'];
-  return { title: 'Sides', table: { head, rows: situation.sides.map(row) }, lines: forkLines(situation, system) };
+  const lines = [...forkLines(situation, system), ...situation.sides.map((side) => dataLine(side, situation.sides))];
+  return { title: 'Sides', table: { head, rows: situation.sides.map(row) }, lines };
 }
 
 export const evidenceLines = ({ evidence }: Situation): readonly string[] => evidence.map(({ node, reason }) => `${node} ${reason}.`);
@@ -70,8 +81,10 @@ export interface PlanReport {
 
 export function planReport(cluster: RecoverableCluster, assessment: Assessment, hosts: HostCommands, args: Arguments): PlanReport {
   const { sides, evidence } = assessment;
-  const proposal = evidence[0]?.node ?? null;
-  const keep = args.text('keep') ?? proposal ?? sides.find(({ leads }) => leads)?.node ?? '';
+  const proposal = proposalOf(assessment);
+  const bySize = sides.filter(({ leads }) => leads).sort((a, b) => (b.data?.amount ?? 0) - (a.data?.amount ?? 0));
+  const keep = args.text('keep') ?? proposal ?? (bySize.find((side) => doubtAbout(side, sides) === null) ?? bySize[0])?.node ?? '';
+  const noProposal = evidence.length === 0 ? 'nothing tells the sides apart' : `${evidence[0]?.node} may have lost data`;
   const steps = stepsOf(cluster, planOf(cluster.system.name, cluster.nodes, assessment, keep));
   const obstacles = obstaclesOf(assessment, keep, args);
   const fingerprint = fingerprintOf(assessment);
@@ -80,6 +93,7 @@ export function planReport(cluster: RecoverableCluster, assessment: Assessment, 
   const notes = [
     ...assessment.notes,
     ...(sides.length > 2 ? ['each losing side is compared with the winner only, so their saved writes may conflict with each other'] : []),
+    ...cluster.nodes.flatMap((node) => (hosts[node] === undefined ? [] : adviseInherit(node, hosts[node]))),
     ...unknown.map((node) => `the commands of ${node} are not used, because no address names that server`),
     ...(args.positionals.some((address) => address !== withoutPassword(address)) ? ['the command below leaves out your passwords'] : []),
   ];
@@ -90,7 +104,7 @@ export function planReport(cluster: RecoverableCluster, assessment: Assessment, 
     sections: [
       sidesSection(assessment, cluster.system),
       {
-        title: proposal === null ? 'No proposal: nothing tells the sides apart' : `Proposal: keep ${proposal}`,
+        title: proposal === null ? `No proposal: ${noProposal}` : `Proposal: keep ${proposal}`,
         lines: [...evidenceLines(assessment), 'Find out which side your clients use, and choose with --keep.'],
       },
       { title: `Steps if ${keep} is kept`, lines: steps.map((step, i) => `${i + 1}. ${step.title}. ${undoInWords(undoOf(step))}.`) },
@@ -101,7 +115,7 @@ export function planReport(cluster: RecoverableCluster, assessment: Assessment, 
     json: {
       system: cluster.system.name,
       fingerprint,
-      sides: sides.map((side) => ({ ...side, movedBy: movedBy(side) })),
+      sides: sides.map((side) => ({ ...side, movedBy: movedBy(side), doubt: doubtAbout(side, sides) })),
       proposal,
       evidence,
       keep,

@@ -17,6 +17,7 @@ import {
   refusal,
   type Surroundings,
   undoPlan,
+  winnerOf,
 } from '../../production/recover/index.ts';
 import { type Arguments, usageError } from '../shell/arguments.ts';
 import { parseTime } from '../shell/duration.ts';
@@ -26,7 +27,7 @@ import { tlsOptions } from '../shell/tls-options.ts';
 import type { Io, Verb } from '../shell/verb.ts';
 import { ADDRESSES, clusterOptions, TIMEOUT_MS, withoutPassword } from './cluster-options.ts';
 import { FOLDER, obstaclesOf, rootOf } from './obstacles.ts';
-import { applyCommand, planReport } from './plan-report.ts';
+import { applyCommand, dataLine, planReport } from './plan-report.ts';
 
 const TLS = tlsOptions.map(({ name }) => name);
 const REAPPLY_ONLY = ['acknowledged', 'only', 'except', 'partial'];
@@ -88,7 +89,7 @@ async function prepare(cluster: RecoverableCluster, { journal, files }: Recovery
   const more = others.length === 0 ? '' : `; the command without --apply lists ${others.length} more`;
   if (obstacle !== undefined) throw refusal(`nothing was changed, because ${obstacle}${more}`);
   journal.begin(plan);
-  io.out(`Keeping ${keep}. The journal and the saved writes go to ${files.folder}.`);
+  io.out(`Keeping ${keep}. The journal and the saved writes go to ${files.folder}.\n${dataLine(winnerOf(plan), plan.sides)}`);
 }
 
 /** `reapply` needs the winner's user and database. A cluster of one address shows which nodes that address names. */
@@ -218,6 +219,12 @@ export const recoverVerb: Verb = {
       summary: 'Redis: edit no configuration file, and print the lines that you must change',
     },
     { name: 'same-cluster', kind: 'flag', summary: 'Redis: the servers were one cluster, although a restart has erased the signs of it' },
+    {
+      name: 'accept-restart',
+      kind: 'text',
+      value: 'ID',
+      summary: 'Redis: finish although the winner has restarted; the refusal gives the ID',
+    },
     { name: 'only', kind: 'text', value: 'PATTERN', repeats: true, summary: 'with `reapply`: put back only these tables or keys' },
     { name: 'except', kind: 'text', value: 'PATTERN', repeats: true, summary: 'with `reapply`: leave out these tables or keys' },
     { name: 'partial', kind: 'flag', summary: 'with `reapply`: also put back the rest of a transaction that a filter cuts' },

@@ -13,6 +13,8 @@ export interface ClusterOptions extends Access {
   readonly hasCopy: boolean;
   /** A person states that the servers were one cluster, although they do not show it. */
   readonly isSameCluster: boolean;
+  /** The start of the run id of a Redis winner whose restart a person accepts. */
+  readonly acceptedRestart?: string | undefined;
   /** The commands of `--hosts`, on which some obstacles depend. */
   readonly hosts?: HostCommands;
   /** A person stores the new roles of Redis servers that cannot rewrite a configuration file. */

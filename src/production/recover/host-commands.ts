@@ -11,7 +11,25 @@ const actions = {
 } as const;
 
 export type HostAction = keyof typeof actions;
-export type HostCommands = { readonly [node: string]: { readonly [action in HostAction]?: readonly string[] } };
+export type HostCommands = { readonly [node: string]: { readonly [field in HostAction | 'inherit']?: readonly string[] } };
+
+/** The variables with which `recover` logs in. A program would prefer them to its own password file. */
+const LOGINS = /^(PGPASSWORD|PGPASSFILE|REDISCLI_AUTH|REDIS_SENTINEL_PASSWORD|ETCDCTL_USER|ETCDCTL_PASSWORD|PATRONI_RESTAPI_PASSWORD)$/;
+
+/** The variables that a command does not get. A started server gets no login, because it would use that for replication. */
+export const withheldFrom = ({ inherit = [] }: HostCommands[string], action?: HostAction): readonly string[] =>
+  Object.keys(process.env).filter((name) =>
+    action === 'start' ? LOGINS.test(name) || name.startsWith('ETCDCTL_') : LOGINS.test(name) && !inherit.includes(name),
+  );
+
+export function adviseInherit(node: string, commands: HostCommands[string]): readonly string[] {
+  const names = withheldFrom(commands).join(', ');
+  return names === '' ? [] : [`the commands of ${node} do not get ${names}: if they need that, add \`inherit: [${names}]\` beside them`];
+}
+
+/** Whether the resync uses the address by which the winner was named. */
+export const usesKeepHost = ({ rewind, replace }: HostCommands[string] = {}): boolean =>
+  (rewind ?? replace) === undefined || `${rewind} ${replace}`.includes('{keepHost}');
 
 /** The names that may stand in braces in an argument. The last three are for etcd. */
 const placeholders: readonly string[] = [
@@ -30,6 +48,7 @@ const PLACEHOLDER = /(?<!\$)\{([A-Za-z]+)\}/g;
 
 const command = (description: string): JsonSchema => ({ type: 'array', minItems: 1, items: { type: 'string' }, description });
 
+const inherit = 'the variables with the logins of `recover` that the commands get too, such as PGPASSWORD';
 const schema: JsonSchema = {
   type: 'object',
   properties: {
@@ -38,7 +57,7 @@ const schema: JsonSchema = {
       type: 'object',
       additionalProperties: {
         type: 'object',
-        properties: Object.fromEntries(Object.entries(actions).map(([name, description]) => [name, command(description)])),
+        properties: Object.fromEntries(Object.entries({ ...actions, inherit }).map(([name, text]) => [name, command(text)])),
         additionalProperties: false,
       },
     },
@@ -62,6 +81,8 @@ export function parseHostCommands(value: unknown, source: string): HostCommands 
   const { hosts } = value as { readonly hosts: HostCommands };
   for (const [node, commands] of Object.entries(hosts)) {
     if (!/^[^\s/@]+:\d+$/.test(node)) validator.refuse('hosts', 'must name each server as HOST:PORT', node.replace(/.*@/s, ''));
+    for (const name of commands.inherit?.filter((one) => !LOGINS.test(one)) ?? [])
+      validator.refuse(`hosts.${node}.inherit`, 'may name only the login variables of `recover`, such as PGPASSWORD', name.split('=')[0]);
     for (const [action, words] of Object.entries(commands))
       for (const [written, name = ''] of words.join(' ').matchAll(PLACEHOLDER))
         if (!placeholders.includes(name))

@@ -1,8 +1,26 @@
 /** What the steps on a server's host share, whatever the system. */
+import { networkInterfaces } from 'node:os';
 import { LightconeError } from '../../base/core/index.ts';
 import { isAnswering, lineageOf, type ReplicationGraph } from '../watch/index.ts';
-import type { HostAction } from './host-commands.ts';
+import { type HostAction, hostAndPort } from './host-commands.ts';
 import { type Check, ServerError, type StepContext } from './step.ts';
+
+const isLoopback = (host: string): boolean => /^(localhost$|127\.|::1?$|0\.0\.0\.0$|\/)/.test(host);
+export const isOwnAddress = (host: string): boolean =>
+  host === 'localhost' || Object.values(networkInterfaces()).some((entries = []) => entries.some(({ address }) => address === host));
+
+/**
+ * The obstacle if a loser on another machine would be told to find the winner at a loopback `address`. `seen` is the loser's end of this
+ * process's connection, which differs from its name behind a tunnel or in a container.
+ */
+export function loopbackObstacles(loser: string, seen: string, winner: string, address: string): readonly string[] {
+  const [named, { host, port }] = [hostAndPort(loser), hostAndPort(seen)];
+  const isHere = port === named.port && (isOwnAddress(host) || (isLoopback(host) && isLoopback(named.host)));
+  if (!isLoopback(address) || isHere || (!isLoopback(named.host) && named.host === hostAndPort(winner).host)) return [];
+  return [
+    `${loser} is on another machine or behind a tunnel, and would look for ${winner} at its own ${address}: name the winner by an address that it reaches, or write that address into its host command \`replace\``,
+  ];
+}
 
 /** Runs the configured command, or prints `printed` for a person. Returns when `check` holds. */
 export async function onHost(

@@ -6,6 +6,16 @@ import { createHash } from 'node:crypto';
 import { LightconeError } from '../../base/core/index.ts';
 import { type AnsweringServer, type Fork, holdsData, isAnswering, lineageOf, listed, type ReplicationGraph } from '../watch/index.ts';
 
+/** What a side holds. Null: its server does not show that. */
+export interface SideData {
+  readonly amount: number | null;
+  readonly unit: 'keys' | 'bytes';
+  /** A time in ISO 8601, by the server's clock, or `before the fork`. */
+  readonly latestWrite: string | null;
+  /** A sign of lost data that only this system has, in words that follow the server's name. */
+  readonly signOfLoss?: string;
+}
+
 /** Servers that agree with each other, and disagree with the other sides. */
 export interface Side {
   /** The server that holds the side's writes. `--keep` names it. */
@@ -22,6 +32,8 @@ export interface Side {
   readonly history: string;
   /** Where it parted from each other side. Null: that is not known. */
   readonly forks: { readonly [node: string]: Fork | null };
+  /** The plan of an earlier release lacks it. */
+  readonly data?: SideData;
 }
 
 /** Something that speaks for keeping a side. `reason` follows the server's name: "holds Patroni's leader lock". */
@@ -32,7 +44,7 @@ export interface Evidence {
 
 export interface Situation {
   readonly sides: readonly Side[];
-  /** The weightiest first. The first one is the proposal. It is empty if nothing tells the sides apart. */
+  /** The weightiest first. It is empty if nothing tells the sides apart. */
   readonly evidence: readonly Evidence[];
 }
 
@@ -131,19 +143,47 @@ export function movedBy({ position, received = position, forks }: Side): number 
   return starts.length === 0 || starts.some(Number.isNaN) ? null : Math.max(0, received - Math.min(...starts));
 }
 
+export const withData = (sides: readonly Side[], read: (side: Side) => Promise<SideData>): Promise<readonly Side[]> =>
+  Promise.all(sides.map(async (side) => ({ ...side, data: await read(side) })));
+
+export const amountOf = ({ data }: Side): string =>
+  data?.amount == null
+    ? 'an unknown amount of data'
+    : `${data.amount.toLocaleString('en')} ${data.unit.slice(0, data.amount === 1 ? -1 : undefined)}`;
+
+/** Why a side may have lost its data, or null. Nothing tells a loss from the other side's growth, so both count. */
+export function doubtAbout({ data }: Side, sides: readonly Side[]): string | null {
+  const larger = sides.find((other) => (other.data?.amount ?? 0) > 2 * (data?.amount ?? Number.POSITIVE_INFINITY));
+  return larger === undefined ? (data?.signOfLoss ?? null) : `holds less than half as much as ${larger.node}`;
+}
+
+/** The side with the weightiest evidence. If that may have lost its data, weaker evidence does not decide either. */
+export const proposalOf = ({ sides, evidence }: Situation): string | null =>
+  sides.find((side) => side.node === evidence[0]?.node && doubtAbout(side, sides) === null)?.node ?? null;
+
 /** Evidence for the one side that has the highest score. There is none in a tie. */
 export function bestBy(sides: readonly Side[], score: (side: Side) => number, reason: string): readonly Evidence[] {
   const [first, second] = sides.toSorted((a, b) => score(b) - score(a));
   return first === undefined || second === undefined || score(first) === score(second) ? [] : [{ node: first.node, reason }];
 }
 
+/** A primary that the Sentinels have deposed still commits, and a session may override a setting. So the reasons are quoted. */
+function commitEvidence({ servers }: ReplicationGraph, leading: readonly Side[]): readonly Evidence[] {
+  const primaries = servers.filter(isAnswering).filter(({ node }) => leading.some((side) => side.node === node));
+  const reasons = primaries.flatMap(({ node, commit, view }) =>
+    commit.can === 'no' && view.heldBack !== 'deposed' ? [`${node} ${commit.reason}`] : [],
+  );
+  const open = primaries.find(({ commit }) => commit.can === 'yes');
+  if (open === undefined || reasons.length === 0 || reasons.length < primaries.length - 1) return [];
+  return [{ node: open.node, reason: `accepts writes, while ${listed(reasons)}` }];
+}
+
 /** What the graph itself says for each primary. The epoch comes last: promoting a replica by mistake gives it the highest. */
 export function evidenceIn(graph: ReplicationGraph, sides: readonly Side[], epochName: string | null): readonly Evidence[] {
   const leading = sides.filter(({ leads }) => leads);
-  const commits = ({ node }: Side): number => Number(graph.servers.find((server) => server.node === node)?.commit.can !== 'no');
   return [
     ...bestBy(sides, ({ leads }) => Number(leads), 'is the only primary'),
-    ...bestBy(leading, commits, 'is the only primary that can commit'),
+    ...commitEvidence(graph, leading),
     ...bestBy(leading, ({ followers }) => followers.length, 'has the most replicas on its side'),
     ...bestBy(leading, (side) => movedBy(side) ?? 0, 'has written the most log since the fork'),
     ...(epochName === null

@@ -2,7 +2,7 @@
 import { existsSync, readdirSync } from 'node:fs';
 import { LightconeError } from '../../base/core/index.ts';
 import { shellWord } from '../../verdicts/report/index.ts';
-import { type HostAction, type HostCommands, hostAndPort, withValues } from './host-commands.ts';
+import { adviseInherit, type HostAction, type HostCommands, hostAndPort, withheldFrom, withValues } from './host-commands.ts';
 import { runDetached } from './host-process.ts';
 import { poll } from './poll.ts';
 import type { RecoveryFolder } from './recovery-folder.ts';
@@ -32,12 +32,6 @@ export interface Surroundings {
   print(text: string): void;
   progress(text: string): void;
 }
-
-/** A server would inherit them, and prefer them to its own password for replication. */
-const withoutPasswords = (environment: NodeJS.ProcessEnv): NodeJS.ProcessEnv =>
-  Object.fromEntries(
-    Object.entries(environment).filter(([name]) => !/^(PGPASSWORD|PGPASSFILE|ETCDCTL_\w+|PATRONI_RESTAPI_PASSWORD)$/.test(name)),
-  );
 
 const failuresKey = (node: string, action: HostAction): string => `failures of ${action} ${node}`;
 
@@ -133,7 +127,9 @@ export class JournalledContext implements StepContext {
 
   async runHostCommand(node: string, action: HostAction, values: { readonly [name: string]: string } = {}): Promise<void> {
     const { host: keepHost, port: keepPort } = hostAndPort(this.#journal.plan?.keep ?? '');
-    const words = withValues(this.#surroundings.hosts[node]?.[action] ?? [], { ...hostAndPort(node), keepHost, keepPort, ...values });
+    const commands = this.#surroundings.hosts[node] ?? {};
+    const environment = { ...process.env, ...Object.fromEntries(withheldFrom(commands, action).map((name) => [name, undefined])) };
+    const words = withValues(commands[action] ?? [], { ...hostAndPort(node), keepHost, keepPort, ...values });
     const failures = this.recall<number>(failuresKey(node, action)) ?? 0;
     // A step that runs again after it had ended, or under a new plan, needs its commands again.
     const rounds = this.#journal.records.filter(({ type }) => type === 'plan' || type === 'outdated' || type === 'withdrawn').length;
@@ -141,7 +137,7 @@ export class JournalledContext implements StepContext {
     // The arguments are not shown, because they may hold a password.
     this.say(`Running the command \`${action}\` of ${node}.`);
     const deadlineMs = performance.now() + Math.max(MIN_COMMAND_MS, this.#surroundings.waitMs ?? Number.POSITIVE_INFINITY);
-    const result = await runDetached(words, base, action === 'start' ? withoutPasswords(process.env) : process.env, () => {
+    const result = await runDetached(words, base, environment, () => {
       this.progress(`the command \`${action}\` of ${node} is running`);
       if (performance.now() > deadlineMs)
         throw new LightconeError(
@@ -152,9 +148,10 @@ export class JournalledContext implements StepContext {
     if (result === 0) return;
     this.forgetHostCommand(node, action);
     const outcome = typeof result === 'number' ? `exit code ${result}` : result;
+    const [advice] = action === 'start' ? [] : adviseInherit(node, commands);
     throw new LightconeError(
       'LC_ENVIRONMENT',
-      `the command \`${action}\` of ${node} failed (${outcome}): read ${base}.log, correct it, and run the same command again`,
+      `the command \`${action}\` of ${node} failed (${outcome}): read ${base}.log, correct it, and run the same command again${advice === undefined ? '' : `; ${advice}`}`,
       { hostCommand: action },
     );
   }

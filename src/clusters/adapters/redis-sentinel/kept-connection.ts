@@ -4,8 +4,8 @@ import { Deadline } from '../patience.ts';
 import type { Destination } from '../tls.ts';
 import { type Login, Redis, type Reply } from './resp.ts';
 
-/** `isTurnedAway`: a new connection was accepted, and then closed or left without an answer. */
-export type RedisResult = { readonly reply: Reply } | { readonly code: string; readonly isTurnedAway?: true };
+/** `isTurnedAway`: a new connection was accepted, and then closed or left without an answer. `text` explains the code `ERR`, and may quote data. */
+export type RedisResult = { readonly reply: Reply } | { readonly code: string; readonly isTurnedAway?: true; readonly text?: string };
 
 /** Redis has only the code `ERR` for these. */
 function codeOf(error: unknown): string {
@@ -40,6 +40,7 @@ export class RedisConnection {
       if (code === 'NOAUTH') this.close();
       if (kept === null && error instanceof Broken && error.sent && ['LC_TIMEOUT', 'CONNECTION_LOST'].includes(code))
         return { code, isTurnedAway: true };
+      if (code === 'ERR' && error instanceof Refused) return { code, text: error.message };
       // In a fail-over, Sentinel closes the connections of all clients.
       return kept !== null && code === 'CONNECTION_LOST' ? await this.ask(...command) : { code };
     }

@@ -12,15 +12,16 @@ import {
   watchedSystem,
 } from '../../watch/index.ts';
 import type { ClusterOptions } from '../clusters.ts';
+import { usesKeepHost } from '../host-commands.ts';
 import { changeAmongPrimaries, losersOf, type RecoveryPlan, winnerOf } from '../plan.ts';
-import { type Evidence, evidenceIn, movedBy, refusal, sidesOf } from '../situation.ts';
+import { type Evidence, evidenceIn, movedBy, refusal, sidesOf, withData } from '../situation.ts';
 import { type Assessment, type Prevention, type RecoverableCluster, ServerError, type Step, type StepContext } from '../step.ts';
 import { checkSavesStep, unlessResynced } from './before-discard.ts';
 import { configureStep } from './configuration/restore.ts';
 import { copyStep } from './copy/copy-step.ts';
 import { fenceStep } from './fence.ts';
 import { inspect } from './inspect.ts';
-import { inspectSides } from './inspect-sides.ts';
+import { inspectSides, readData } from './inspect-sides.ts';
 import { Patroni } from './patroni.ts';
 import { preventionOf } from './prevention.ts';
 import { compareStep, reopenStep } from './reopen.ts';
@@ -97,7 +98,7 @@ class PostgresCluster implements RecoverableCluster {
     const bySide = findings.every(({ isReadable }) => isReadable) ? await inspectSides(inspected) : { notes: [] };
     return {
       ...bySide,
-      sides,
+      sides: await withData(sides, (side) => readData(this.#server(side.node), side, sides)),
       evidence: [...(lock.length === 1 ? lock : []), ...evidenceIn(graph, sides, 'timeline')],
       obstacles,
       notes: [...bySide.notes, ...findings.flatMap(({ notes }) => notes), ...unnamed],
@@ -106,11 +107,15 @@ class PostgresCluster implements RecoverableCluster {
 
   steps(plan: RecoveryPlan): readonly Step[] {
     const [winner, winnerSide, losers] = [this.#server(plan.keep), winnerOf(plan), losersOf(plan)];
-    const { hasCopy } = this.#options;
-    const resyncs = losers.flatMap((side) =>
-      [side.node, ...side.followers].map(
-        (node): Resync => ({ server: this.#server(node), side, winner, winnerSide, hasCopy, patroni: this.#patroni, look: this.look }),
-      ),
+    const { hasCopy, hosts = {} } = this.#options;
+    const shared = { winner, winnerSide, hasCopy, patroni: this.#patroni, look: this.look };
+    const resyncs: readonly Resync[] = losers.flatMap((side) =>
+      [side.node, ...side.followers].map((node) => ({
+        ...shared,
+        server: this.#server(node),
+        side,
+        usesKeepHost: usesKeepHost(hosts[node]),
+      })),
     );
     const heads = resyncs.filter(({ server, side }) => server.node === side.node);
     const each = (chosen: readonly Resync[], step: (resync: Resync) => Step): Step[] => chosen.map((one) => unlessResynced(one, step(one)));

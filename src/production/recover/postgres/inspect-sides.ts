@@ -2,7 +2,7 @@
 
 import { isAnswering, type ReplicationGraph } from '../../watch/index.ts';
 import type { HostCommands } from '../host-commands.ts';
-import { movedBy, type Side } from '../situation.ts';
+import { movedBy, type Side, type SideData } from '../situation.ts';
 import type { Assessment } from '../step.ts';
 import { archiveAdvice } from './archive-advice.ts';
 import { inspectConfiguration } from './configuration/obstacles.ts';
@@ -14,7 +14,7 @@ import { winnerObstacles } from './inspect-winner.ts';
 import type { Server } from './server.ts';
 import { isRefusal, TOO_MANY_CONNECTIONS, withSession } from './session.ts';
 import { WalFiles } from './wal/wal-files.ts';
-import { UnreadableWal } from './wal/wal-records.ts';
+import { UnreadableWal, WalReader } from './wal/wal-records.ts';
 
 type Findings = Required<Pick<Assessment, 'obstaclesIfKept' | 'bytesToSave' | 'notes'>>;
 
@@ -28,6 +28,10 @@ export interface Inspected {
 
 /** The fence waits for the plan, but the winner's clients need its connections too. */
 const LOGINS_AT_ONCE = 4;
+
+/** How much of the end of the WAL is searched for a commit. The fence must not wait long for the plan. */
+const TAIL_BYTES = 2 ** 20;
+const DATA_BYTES = 'SELECT sum(pg_database_size(oid)) FROM pg_database WHERE NOT datistemplate';
 
 const membersOf = ({ node, followers }: Side): readonly string[] => [node, ...followers];
 
@@ -56,6 +60,33 @@ async function walProblem(server: Server, { epoch }: Side, fork: number): Promis
     if (error instanceof UnreadableWal) return `the WAL of ${server.node} does not reach back to the fork (${error.message})`;
     throw error;
   }
+}
+
+/** SQL shows the time of a commit only with `track_commit_timestamp`, which is rarely on. */
+async function latestCommit(server: Server, side: Side): Promise<string | null> {
+  const [wal, end] = [await WalFiles.open(server, side.epoch ?? 1), side.received ?? side.position];
+  const fork = end - (movedBy(side) ?? end);
+  const from = Math.max(fork, end - 1 - ((end - 1) % wal.layout.segmentBytes), end - (end % wal.layout.pageBytes) - TAIL_BYTES);
+  let latest = from === fork ? 'before the fork' : null;
+  const reader = new WalReader(wal.layout, from, {
+    written: () => undefined,
+    ended({ isCommit, timeMs }) {
+      if (isCommit) latest = new Date(timeMs).toISOString();
+    },
+  });
+  await wal.feed(reader, end, () => undefined);
+  return latest;
+}
+
+export async function readData(server: Server, side: Side, sides: readonly Side[]): Promise<SideData> {
+  const unknown = (error: unknown): null | Promise<never> =>
+    error instanceof UnreadableWal || isRefusal(error) ? null : Promise.reject(error);
+  const amount = await server.use(async (session) => Number(await session.value(DATA_BYTES))).catch(unknown);
+  const data = { amount, unit: 'bytes', latestWrite: await latestCommit(server, side).catch(unknown) } as const;
+  const ahead = sides.find(({ node, position }) => side.forks[node] === null && position > side.position);
+  return ahead === undefined
+    ? data
+    : { ...data, signOfLoss: `is behind ${ahead.node} without a known fork, as a restored backup would be` };
 }
 
 async function walNotes({ serverAt, hasCopy }: Inspected, a: Side, b: Side): Promise<readonly string[]> {

@@ -30,6 +30,7 @@ export interface Resync {
   readonly winnerSide: Side;
   /** A person states that a full copy exists. */
   readonly hasCopy: boolean;
+  readonly usesKeepHost: boolean;
   readonly patroni: Patroni | null;
   look(): Promise<ReplicationGraph>;
 }

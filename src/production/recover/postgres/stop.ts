@@ -8,6 +8,7 @@ import { Redo, ServerError, type Step, type StepContext } from '../step.ts';
 import { archiveAdvice } from './archive-advice.ts';
 import { resyncKey } from './before-discard.ts';
 import { dropKeptConfiguration, keepConfiguration, keptConfiguration } from './configuration/keep.ts';
+import { awaitRoute } from './configuration/probes.ts';
 import { checkKeptAfterStop } from './configuration/restore.ts';
 import { checkSaveFormat, hasCurrentCopy } from './copy/copy-step.ts';
 import { filesAgainstRewind } from './inspect-folders.ts';
@@ -66,6 +67,7 @@ async function lacksWalOfFork({ server, side, winner }: Resync): Promise<boolean
 async function checkBeforeStop(context: StepContext, resync: Resync): Promise<void> {
   const { server, side, hasCopy } = resync;
   const { node } = server;
+  if (resync.usesKeepHost) await awaitRoute(context, server, resync.winner);
   if (node === side.node) {
     await checkLoser(context, resync);
     checkSaveFormat(context, node);

@@ -12,7 +12,18 @@ import {
 import { primaryWithStandbys } from '../audited-plans.ts';
 import type { ClusterOptions } from '../clusters.ts';
 import { changeAmongPrimaries, losersOf, type RecoveryPlan, serversIn, winnerOf } from '../plan.ts';
-import { type Evidence, evidenceIn, historyOf, refusal, type Side, sidesOf } from '../situation.ts';
+import {
+  amountOf,
+  type Evidence,
+  evidenceIn,
+  historyOf,
+  movedBy,
+  refusal,
+  type Side,
+  type SideData,
+  sidesOf,
+  withData,
+} from '../situation.ts';
 import { type Assessment, type Prevention, type RecoverableCluster, ServerError, type Step, type StepContext } from '../step.ts';
 import { fenceStep, replicasNeeded } from './fence.ts';
 import { lockAt } from './lock.ts';
@@ -21,7 +32,21 @@ import { compareStep, prepareStep, type Resync, reopenStep, resyncStep, settleSt
 import { checkFilesStep, type RoleSource } from './roles.ts';
 import { saveStep } from './save.ts';
 import { Sentinels } from './sentinels.ts';
-import { Server } from './server.ts';
+import { databasesIn, Server } from './server.ts';
+
+/** Redis keeps no time of a write. A primary that was never promoted, and whose history no other side continues, has begun that at a start. */
+async function readData(server: Server, side: Side): Promise<SideData> {
+  const info = await server.info();
+  const amount = databasesIn(info).reduce((sum, database) => sum + Number(/keys=(\d+)/.exec(info[`db${database}`] ?? '')?.[1]), 0);
+  const data = {
+    amount,
+    unit: 'keys',
+    latestWrite: movedBy(side) === 0 && info.repl_backlog_active === '1' ? 'before the fork' : null,
+  } as const;
+  const wasPromoted = /^cmdstat_(replicaof|slaveof):calls=[1-9]/m.test(String(await server.call('INFO', 'commandstats')));
+  if (!side.leads || wasPromoted || Object.values(side.forks).some((fork) => fork?.history === info.master_replid)) return data;
+  return { ...data, signOfLoss: `shows no promotion, and may have begun its history by a restart ${info.uptime_in_seconds} s ago` };
+}
 
 class RedisCluster implements RecoverableCluster {
   readonly system = watchedSystem(['redis:']);
@@ -74,7 +99,7 @@ class RedisCluster implements RecoverableCluster {
       ({ node, membership }) => membership === 'monitor' && this.#server(node).address.isSentinel !== true,
     );
     if (misnamed !== undefined) throw refusal(`${misnamed.node} is a Sentinel: write its address as redis-sentinel://HOST:PORT/NAME`);
-    const sides = sidesOf(graph);
+    const sides = await withData(sidesOf(graph), (side) => readData(this.#server(side.node), side));
     await this.#checkRelated(sides);
     const chosen: Evidence[] = [];
     for (const { node, leads } of sides)
@@ -91,6 +116,7 @@ class RedisCluster implements RecoverableCluster {
       sentinels: this.#sentinels,
       hasCopy: this.#options.hasCopy,
       roles: this.#roles,
+      hosts: this.#options.hosts ?? {},
       serverOf: (node) => this.#server(node),
     });
     return { sides, evidence: [...chosen, ...evidenceIn(graph, sides, null)], ...found, notes: [...notes, ...found.notes] };
@@ -140,14 +166,18 @@ class RedisCluster implements RecoverableCluster {
 
   /**
    * A winner that has restarted may have lost its data. Once a loser follows it, there is neither an undo nor a split brain for a new plan,
-   * so a person may confirm the winner. The losers have been saved by then.
+   * so a person may accept this one restart. The losers have been saved by then.
    */
   changeSince(plan: RecoveryPlan, graph: ReplicationGraph, saved: readonly string[], isIrreversible: boolean): string | null {
     const winner = graph.servers.filter(isAnswering).find(({ node }) => node === plan.keep);
     if (!isIrreversible || winner === undefined || historyOf(winner) === winnerOf(plan).history)
       return changeAmongPrimaries(plan, graph, saved);
-    if (!this.#options.isSameCluster)
-      throw refusal(`${plan.keep} has restarted during the recovery: check that it still has its data, and add --same-cluster to finish`);
+    const restart = historyOf(winner).slice(0, 8);
+    const now = amountOf({ ...winnerOf(plan), data: { amount: winner.view.stored?.keys ?? null, unit: 'keys', latestWrite: null } });
+    if (this.#options.acceptedRestart !== restart)
+      throw refusal(
+        `${plan.keep} has restarted during the recovery, and holds ${now}, where the plan found ${amountOf(winnerOf(plan))}: restore its data if they are lost, or add --accept-restart ${restart} to give every server what it holds now`,
+      );
     const sides = plan.sides.map((side) => (side.node === plan.keep ? { ...side, history: historyOf(winner), position: 0 } : side));
     return changeAmongPrimaries({ ...plan, sides }, graph, saved);
   }

@@ -4,9 +4,9 @@
  * seen to be the server's only source, which is possible for a process on this machine.
  */
 import { readFileSync } from 'node:fs';
-import { networkInterfaces } from 'node:os';
 import { basename } from 'node:path';
 import { attempt } from '../../../base/node/attempt.ts';
+import { isOwnAddress } from '../on-host.ts';
 import { type ConfigFile, editFile, escapeValue, FORMER_ROLE, findDirectives, isEditable } from './file-edit.ts';
 import type { Fields, Server } from './server.ts';
 
@@ -33,8 +33,7 @@ interface LocalProcess {
 }
 
 function readLocalProcess({ address: { host } }: Server, { process_id, config_file }: Fields): LocalProcess | undefined {
-  const addresses = Object.values(networkInterfaces()).flatMap((entries = []) => entries.map(({ address }) => address));
-  if (host !== 'localhost' && !addresses.includes(host)) return undefined;
+  if (!isOwnAddress(host)) return undefined;
   const read = (name: string): string => readFileSync(`/proc/${process_id}/${name}`, 'utf8');
   return attempt(() => {
     const [start, end] = read('stat')

@@ -1,5 +1,7 @@
 /** What would stop the recovery of Redis halfway, and what it will be unable to save. It only reads. */
 import { listed } from '../../watch/index.ts';
+import type { HostCommands } from '../host-commands.ts';
+import { loopbackObstacles } from '../on-host.ts';
 import { movedBy, type Side } from '../situation.ts';
 import type { Assessment } from '../step.ts';
 import { findIncompatibilities, findReplicationPort } from './compatibility.ts';
@@ -22,6 +24,7 @@ export interface Survey {
   readonly sentinels: Sentinels | null;
   readonly hasCopy: boolean;
   readonly roles: RoleSource;
+  readonly hosts: HostCommands;
   serverOf(node: string): Server;
 }
 
@@ -161,6 +164,16 @@ class Findings {
     ];
   }
 
+  /** No command tries a connection without harm: MIGRATE writes at its target, and REPLICAOF ends the history that has the fork. */
+  async #addressObstacles(server: Server, winner: Server): Promise<readonly string[]> {
+    const command = this.#survey.hosts[server.node]?.replace?.join(' ');
+    if (command?.includes('{keepHost}') === false) return [];
+    const { ip = winner.address.host } = (command === undefined ? await this.#survey.sentinels?.entryOf(winner) : undefined) ?? {};
+    // Before Redis 6.2, or without the right to ask, only the name is known.
+    const seen = / laddr=(\S+)/.exec(String(await server.call('CLIENT', 'INFO').catch(() => '')))?.[1];
+    return loopbackObstacles(server.node, seen ?? server.node, winner.node, ip);
+  }
+
   async #fenceObstacles(loser: Server): Promise<readonly string[]> {
     const unreadable = `this user cannot read min-replicas-to-write of ${loser.node}, to restore it after the fence: ${grantFor(loser, [READ_SETTINGS])}`;
     const denied = await this.#require(loser, 'prove the fence by a refused write', ['DEL k']);
@@ -186,8 +199,10 @@ class Findings {
         found.push(...(await this.#require(serverOf(node), 'set replica-priority for the failover', [READ_SETTINGS, SET_SETTINGS])));
     }
     for (const side of sides)
-      for (const server of [side.node, ...side.followers].map(serverOf))
+      for (const server of [side.node, ...side.followers].map(serverOf)) {
         if (side !== kept || !(await hasStoredRole(server))) found.push(...(await this.#roleObstacles(server, winner)));
+        if (side !== kept) found.push(...(await this.#addressObstacles(server, winner)));
+      }
     return [...new Set(found)].filter((obstacle) => !this.obstacles.has(obstacle));
   }
 }

@@ -156,13 +156,34 @@ async function resynchronise(context: StepContext, resync: Resync): Promise<void
   await awaitFullSync(context, resync, before);
 }
 
+/** A full sync stores the winner's snapshot in the data folder, so the server first writes one of its own there. */
+async function checkDataFolder(context: StepContext, { server, isHead, hasCopy }: Resync): Promise<void> {
+  if (context.recall(`resync of ${server.node}`) === true || (await server.setting('repl-diskless-load')) === 'swapdb') return;
+  if (isHead) await checkSaved(context, server, hasCopy);
+  let reply: unknown = null;
+  await context.until(`${server.node} has written a snapshot`, async () => {
+    // The command fails while another snapshot or a rewrite of the log is running.
+    reply ??= (await server.tryCall('BGSAVE')) ?? 'denied';
+    const { rdb_bgsave_in_progress: isRunning, current_save_keys_processed: keys = 0 } = await server.info();
+    return isRunning !== '1' || { text: `it has written ${keys} keys`, remaining: WORK_PER_SYNC - Number(keys) };
+  });
+  if (reply === 'denied') return context.say(`The data folder of ${server.node} is not checked, because this user may not run BGSAVE.`);
+  const [info, key] = [await server.info(), `save of ${server.node}`];
+  if (info.rdb_last_bgsave_status !== 'ok')
+    throw refusal(
+      `${server.node} cannot write a snapshot, which the resync needs: correct the cause in its log, such as a full disk, and run the same command again`,
+    );
+  // A snapshot resets the counters that show whether the fenced server has changed.
+  if (isHead) context.remember(key, { ...context.recall<Point>(key), changes: pointOf(info).changes });
+}
+
 /**
  * It is a step of its own, so that no wait lies between the verification of the copy and the discard. A journal of release
  * 0343bf1b lacks it, and so gets its copy here, while the steps can still be undone.
  */
 export const prepareStep = (resyncs: readonly Resync[], winner: Server, sentinels: Sentinels | null): Step => ({
   id: 'prepare the resync',
-  title: `Check that each losing side is copied, and has a password for ${winner.node} if that wants one`,
+  title: `Check that each losing side is copied, can write its files, and has a password for ${winner.node} if that wants one`,
   undo: 'unneeded',
   async run(context) {
     for (const { server, isHead, hasCopy } of resyncs)
@@ -173,6 +194,8 @@ export const prepareStep = (resyncs: readonly Resync[], winner: Server, sentinel
         throw refusal(
           `${server.node} needs a masteruser and masterauth that ${winner.node} accepts: set them, and run the same command again`,
         );
+    for (const resync of resyncs) await checkDataFolder(context, resync);
+    for (const sentinel of sentinels?.all ?? []) await sentinel.tryCall('SENTINEL', 'FLUSHCONFIG');
     await sentinels?.awaitFlags(context, winner, 'reachable', /^(?!.*(s_down|disconnected))/);
   },
 });

@@ -2,6 +2,7 @@
 import { RedisConnection, type RedisReply, redisFields } from '../../../clusters/adapters/index.ts';
 import type { RedisAddress } from '../../watch/index.ts';
 import { ServerError, type StepContext } from '../step.ts';
+import { printable } from '../step-context.ts';
 
 /** The position of the subcommands in an entry of COMMAND. */
 const SUBCOMMANDS = 9;
@@ -36,12 +37,14 @@ export class Server {
     return this.address.node;
   }
 
-  /** One command at a time. Throws ServerError, whose message has only the command's name. */
+  /** One command at a time. Throws ServerError, which quotes the server only for commands that carry neither data nor secrets. */
   async call(...words: readonly string[]): Promise<RedisReply> {
     this.#connection.begin(this.timeoutMs);
     const result = await this.#connection.ask(...words);
-    if ('code' in result) throw new ServerError(this.node, result.code, `${words[0]} failed with ${result.code}`);
-    return result.reply;
+    if (!('code' in result)) return result.reply;
+    const reason = (/^(SENTINEL|REPLICAOF|BGSAVE)$/.test(words[0] ?? '') && result.text) || result.code;
+    const hint = reason.includes('save config file') ? ' (its disk may be full, or its file or folder read-only)' : '';
+    throw new ServerError(this.node, result.code, `${words[0]} failed with ${printable(reason)}${hint}`);
   }
 
   /** Undefined if the command is denied, which says nothing about its answer. */

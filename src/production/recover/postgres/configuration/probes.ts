@@ -1,5 +1,7 @@
 /** Tries on a losing server's host what it will do as a standby: log in at the winner, and ask its WAL archive for a newer timeline. */
-import type { HostCommands } from '../../host-commands.ts';
+import { type HostCommands, usesKeepHost } from '../../host-commands.ts';
+import { loopbackObstacles } from '../../on-host.ts';
+import type { StepContext } from '../../step.ts';
 import { hex8 } from '../copy/wal-check.ts';
 import { IS_SUPERUSER, type Server } from '../server.ts';
 import { literal } from '../sql-text.ts';
@@ -11,6 +13,8 @@ export interface Remarks {
   readonly obstacles: readonly string[];
   readonly notes: readonly string[];
 }
+
+const PROGRAMS = "(SELECT setting FROM pg_config WHERE name = 'BINDIR')";
 
 /** It succeeds if the login has the outcome `expected`. */
 const LOG_IN = `outcome=admitted
@@ -35,14 +39,17 @@ async function loginVariables(own: Conninfo, keepsLogin: boolean, winner: Server
     ? optionsMatching(own, /^(user|passfile|service|channel_binding|(ssl|gss|krb)\w+)$/)
     : { ...optionsMatching(own, PROTECTION), user: await winner.administrator() };
   return {
-    programs: "(SELECT setting FROM pg_config WHERE name = 'BINDIR')",
+    programs: PROGRAMS,
     conninfo: literal(formatConninfo({ ...login, ...address, dbname: 'replication', replication: 'true', connect_timeout: 2 })),
     has_password: literal(own.has('password') || !keepsLogin ? 'yes' : ''),
   };
 }
 
 /** Only a refusal is an obstacle. The fence must not wait until the sides can reach each other. */
-export async function inspectReplication(server: Server, winner: Server, { rewind, replace }: HostCommands[string]): Promise<Remarks> {
+export async function inspectReplication(server: Server, winner: Server, commands: HostCommands[string]): Promise<Remarks> {
+  const seen = await server.use((session) => session.value("SELECT host(inet_server_addr()) || ':' || inet_server_port()"));
+  const misled = loopbackObstacles(server.node, seen ?? server.node, winner.node, winner.address.host);
+  if (misled.length > 0 && usesKeepHost(commands)) return { obstacles: misled, notes: [] };
   const unverified = (reason: string): Remarks => ({
     obstacles: [],
     notes: [`if ${winner.node} is kept, the replication login of ${server.node} there is not verified, because ${reason}`],
@@ -51,9 +58,8 @@ export async function inspectReplication(server: Server, winner: Server, { rewin
   if (await server.holds(HAS_PATRONI)) return unverified('Patroni writes that login');
   const own = parseConninfo(await currentSetting(server, 'primary_conninfo'));
   const keepsLogin = own.size > 0 && !(await isOutdatedLogin(own, winner));
-  const command = (rewind ?? replace)?.join(' ');
-  if (command !== undefined && !keepsLogin) return unverified('your commands choose that login');
-  if (command?.includes('{keepHost}') === false && !leadsTo(own, winner.address)) return unverified('your commands choose the address');
+  if ((commands.rewind ?? commands.replace) !== undefined && !keepsLogin) return unverified('your commands choose that login');
+  if (!usesKeepHost(commands) && !leadsTo(own, winner.address)) return unverified('your commands choose the address');
   if (keepsLogin && own.has('sslpassword')) return unverified('its key needs a password');
   const variables = await loginVariables(own, keepsLogin, winner);
   const hasOutcome = async (expected: string): Promise<boolean> =>
@@ -64,6 +70,15 @@ export async function inspectReplication(server: Server, winner: Server, { rewin
     ? `${server.node} cannot log in at ${winner.node} with its primary_conninfo: add ${winner.node} to its password file, or its host to the lines for \`replication\` in the winner's pg_hba.conf, or make its TLS options and the certificates fit that address`
     : `${server.node} would replicate as ${await winner.administrator()}, which ${winner.node} refuses: give it a primary_conninfo with your replication login, or add a line for \`replication\` to the winner's pg_hba.conf`;
   return { obstacles: [obstacle], notes: [] };
+}
+
+/** Waits while `pg_isready` on the server's host says "no response", with exit code 2. */
+export async function awaitRoute(context: StepContext, server: Server, { node, address: { host, port } }: Server): Promise<void> {
+  if (!(await server.holds(IS_SUPERUSER))) return;
+  const variables = { programs: PROGRAMS, conninfo: literal(formatConninfo({ host, port })) };
+  const probe = scriptStatement('"$programs/pg_isready" -q -d "$conninfo" </dev/null || [ $? != 2 ]', variables);
+  const advice = 'it gets no answer there: connect the sides, or use --undo and name the winner by another address';
+  await context.until(`${server.node} reaches ${node}`, async () => (await server.programSucceeds(probe)) || advice);
 }
 
 /** PostgreSQL removes a file of this name before it restores a history file there. */
