@@ -122,10 +122,11 @@ describe.skipIf(redisProgram === null)('doubts of recover on Redis (needs redis-
     expect(readFileSync(file, 'utf8')).toBe(before);
   });
 
-  it('a loser that cannot store the snapshot is detached and stays read-only, and the recovery resumes', async () => {
+  it('a loser whose folder could not be checked, and that cannot store the snapshot, is detached and stays read-only, and the recovery resumes', async () => {
     const { stage, loser, own, other, fork, recover } = await redisPair();
     await fork();
     await own.pipeline().set('lost', 1).config('SET', 'repl-diskless-sync', 'yes').exec();
+    await own.acl('SETUSER', 'default', '-bgsave');
     await other.set('kept', 1);
     const snapshot = stage.path(`${loser.name}/dump.rdb`);
     rmSync(snapshot, { force: true });

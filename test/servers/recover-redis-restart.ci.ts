@@ -190,13 +190,18 @@ describe.skipIf(redisProgram === null)('restarts after a recovery of Redis (need
     expect(await loser.call('CONFIG GET min-replicas-max-lag')).toEqual(['min-replicas-max-lag', '7']);
   });
 
-  it('after a restart of the winner during the resync, --same-cluster finishes the recovery', async () => {
+  it('a restart of the winner during the resync is confirmed only by --accept-restart with the id of that restart', async () => {
     const { loser, winner, recover } = await interruptedDuringResync();
-    await winner.call('SET kept 1');
+    await winner.call('MSET kept 1 other 2');
     await winner.call('SAVE');
     await restart(winner);
-    expect((await recover('--apply')).err).toMatch(/has restarted during the recovery: check that it still has its data.*--same-cluster/);
-    const { code, out, err } = await recover('--apply --same-cluster');
+    const first = (await recover('--apply --same-cluster')).err;
+    expect(first).toContain('has restarted during the recovery, and holds 2 keys, where the plan found 0 keys');
+    await restart(winner);
+    const flagIn = (text: string) => /--accept-restart \w{8}/.exec(text)?.[0];
+    const second = (await recover(`--apply ${flagIn(first)}`)).err;
+    expect(second).toContain('has restarted during the recovery');
+    const { code, out, err } = await recover(`--apply ${flagIn(second)}`);
     expect(code, out + err).toBe(0);
     expect(await loser.call('EXISTS kept')).toBe(1);
     expect(await loser.call('CONFIG GET min-replicas-to-write')).toEqual(['min-replicas-to-write', '0']);

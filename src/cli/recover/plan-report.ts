@@ -93,7 +93,7 @@ export function planReport(cluster: RecoverableCluster, assessment: Assessment, 
   const notes = [
     ...assessment.notes,
     ...(sides.length > 2 ? ['each losing side is compared with the winner only, so their saved writes may conflict with each other'] : []),
-    ...cluster.nodes.flatMap((node) => (hosts[node] === undefined ? [] : adviseInherit(node, hosts[node]))),
+    ...adviseInherit(hosts, cluster.nodes),
     ...unknown.map((node) => `the commands of ${node} are not used, because no address names that server`),
     ...(args.positionals.some((address) => address !== withoutPassword(address)) ? ['the command below leaves out your passwords'] : []),
   ];

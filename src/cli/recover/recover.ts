@@ -1,8 +1,10 @@
 /** `lightcone recover` prints a plan that ends a split brain, and carries it out with `--apply --keep NODE`. */
 import { setFlagsFromString } from 'node:v8';
-import { exitCodes } from '../../base/core/index.ts';
+import { exitCodes, LightconeError } from '../../base/core/index.ts';
 import { readDocument, textOf } from '../../base/node/yaml-document.ts';
 import {
+  type Assessment,
+  adviseInherit,
   applyPlan,
   fingerprintOf,
   type HostCommands,
@@ -19,6 +21,7 @@ import {
   undoPlan,
   winnerOf,
 } from '../../production/recover/index.ts';
+import { recoveryLeftovers } from '../../production/watch/index.ts';
 import { type Arguments, usageError } from '../shell/arguments.ts';
 import { parseTime } from '../shell/duration.ts';
 import { listed } from '../shell/listed.ts';
@@ -56,6 +59,17 @@ function checkServers({ journal, files }: RecoveryFolder, cluster: RecoverableCl
     throw refusal(`${files.folder} holds an unfinished recovery of ${nodes}: name these servers to resume it, or choose another --folder`);
 }
 
+/** The plan, and also a refusal to make one, names the fences and pauses that another recovery has left. */
+async function assess(cluster: RecoverableCluster): Promise<Assessment> {
+  const graph = await cluster.look();
+  const assessment = await cluster.assess(graph).catch(async (error: unknown) => {
+    if (!(error instanceof LightconeError) || error.code !== 'LC_RECOVERY') throw error;
+    const leftovers = [graph, await cluster.lookAtAutomation?.()].flatMap((one) => (one === undefined ? [] : recoveryLeftovers(one)));
+    throw leftovers.length === 0 ? error : refusal(`${error.message}. A recovery has not finished: ${leftovers.join(' ')}`);
+  });
+  return { ...assessment, notes: [...recoveryLeftovers(graph).map((sentence) => sentence.slice(0, -1)), ...assessment.notes] };
+}
+
 async function printPlan(cluster: RecoverableCluster, hosts: HostCommands, args: Arguments, io: Io): Promise<number> {
   const { journal, files } = recoveriesIn(rootOf(args)).current;
   const { plan } = journal;
@@ -63,7 +77,7 @@ async function printPlan(cluster: RecoverableCluster, hosts: HostCommands, args:
     const resume = applyCommand(args, plan.keep, null);
     throw refusal(`${files.folder} holds an unfinished recovery: take it back with --undo, or resume it with \`${resume}\``);
   }
-  const { headline, sections, json, command } = planReport(cluster, await cluster.assess(await cluster.look()), hosts, args);
+  const { headline, sections, json, command } = planReport(cluster, await assess(cluster), hosts, args);
   io.out(args.has('json') ? JSON.stringify(json, null, 2) : `${sectionsAsText(headline, sections, io.width)}\n\n${command}`);
   return exitCodes.pass;
 }
@@ -78,7 +92,7 @@ async function prepare(cluster: RecoverableCluster, { journal, files }: Recovery
     await cluster.lock(earlier);
     return io.out(`Resuming the recovery in ${files.folder}.`);
   }
-  const assessment = await cluster.assess(await cluster.look());
+  const assessment = await assess(cluster);
   const plan = planOf(cluster.system.name, cluster.nodes, assessment, keep);
   await cluster.lock(plan);
   if ((args.text('expect') ?? fingerprintOf(plan)) !== fingerprintOf(plan))
@@ -112,6 +126,7 @@ async function apply(
   io: Io,
 ): Promise<void> {
   await prepare(cluster, folder, args, io);
+  for (const advice of adviseInherit(surroundings.hosts, cluster.nodes)) io.out(`Note: ${advice}.`);
   await rememberAddresses(folder, args, io);
   await applyPlan(cluster, folder, surroundings);
   const { savedSections, writeReview } = await import('./review.ts');
@@ -219,12 +234,7 @@ export const recoverVerb: Verb = {
       summary: 'Redis: edit no configuration file, and print the lines that you must change',
     },
     { name: 'same-cluster', kind: 'flag', summary: 'Redis: the servers were one cluster, although a restart has erased the signs of it' },
-    {
-      name: 'accept-restart',
-      kind: 'text',
-      value: 'ID',
-      summary: 'Redis: finish although the winner has restarted; the refusal gives the ID',
-    },
+    { name: 'accept-restart', kind: 'text', value: 'ID', summary: 'Redis: finish despite this restart of the winner' },
     { name: 'only', kind: 'text', value: 'PATTERN', repeats: true, summary: 'with `reapply`: put back only these tables or keys' },
     { name: 'except', kind: 'text', value: 'PATTERN', repeats: true, summary: 'with `reapply`: leave out these tables or keys' },
     { name: 'partial', kind: 'flag', summary: 'with `reapply`: also put back the rest of a transaction that a filter cuts' },

@@ -184,6 +184,18 @@ describe('a host command', () => {
     expect(readFileSync(join(root, 'runs'), 'utf8')).toBe('x');
   });
 
+  it('gets a login of the recovery only by `inherit`, which a failure points out, and `start` never gets it', async () => {
+    vi.stubEnv('PGPASSWORD', 'secret');
+    onTestFinished(() => void vi.unstubAllEnvs());
+    const command = node('process.exit(process.env.PGPASSWORD === undefined ? 4 : 0)')['b:2'].rewind;
+    await expect(run(applyPlan, rewind, { 'b:2': { rewind: command } })).rejects.toThrow(/exit code 4.*add `inherit: \[.*PGPASSWORD/);
+    const hosts = { 'b:2': { rewind: command, start: command, inherit: ['PGPASSWORD'] } };
+    const start = step('start', {}, (context) => context.runHostCommand('b:2', 'start'));
+    await expect(run(applyPlan, [...rewind, start], parseHostCommands({ recover: 1, hosts }, 'hosts.yaml'))).rejects.toThrow(
+      /`start` of b:2 failed \(exit code 4\).*same command again$/,
+    );
+  });
+
   it('runs again after it has failed, and its arguments appear nowhere', async () => {
     await expect(run(applyPlan, rewind, node('process.exit(3)', 'secret'))).rejects.toThrow('failed (exit code 3)');
     await expect(run(applyPlan, rewind, { 'b:2': { rewind: ['no-such-program'] } })).rejects.toThrow('failed (ENOENT)');
@@ -194,6 +206,7 @@ describe('a host command', () => {
 
   it.for([
     [{ 'b:2': { stop: 'ssh -p secret' } }, '`hosts.b:2.stop` must be a list'],
+    [{ 'b:2': { inherit: ['PGPASSWORD=secret'] } }, 'may name only the login variables'],
     [{ 'b:2': { halt: ['x'] } }, 'halt'],
     [{ 'b:2': { stop: ['{keephost}'] } }, 'may have only these names in braces'],
     [{ 'postgres://u:secret@b:2': {} }, 'must name each server as HOST:PORT'],

@@ -22,10 +22,11 @@ export const withheldFrom = ({ inherit = [] }: HostCommands[string], action?: Ho
     action === 'start' ? LOGINS.test(name) || name.startsWith('ETCDCTL_') : LOGINS.test(name) && !inherit.includes(name),
   );
 
-export function adviseInherit(node: string, commands: HostCommands[string]): readonly string[] {
-  const names = withheldFrom(commands).join(', ');
-  return names === '' ? [] : [`the commands of ${node} do not get ${names}: if they need that, add \`inherit: [${names}]\` beside them`];
-}
+export const adviseInherit = (hosts: HostCommands, nodes: readonly string[]): readonly string[] =>
+  nodes.flatMap((node) => {
+    const names = hosts[node] === undefined ? '' : withheldFrom(hosts[node]).join(', ');
+    return names === '' ? [] : [`the commands of ${node} do not get ${names}: if they need that, add \`inherit: [${names}]\` beside them`];
+  });
 
 /** Whether the resync uses the address by which the winner was named. */
 export const usesKeepHost = ({ rewind, replace }: HostCommands[string] = {}): boolean =>

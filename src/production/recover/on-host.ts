@@ -15,10 +15,10 @@ export const isOwnAddress = (host: string): boolean =>
  */
 export function loopbackObstacles(loser: string, seen: string, winner: string, address: string): readonly string[] {
   const [named, { host, port }] = [hostAndPort(loser), hostAndPort(seen)];
-  const isHere = port === named.port && (isOwnAddress(host) || (isLoopback(host) && isLoopback(named.host)));
+  const isHere = port === named.port && (isLoopback(host) ? isLoopback(named.host) : isOwnAddress(host));
   if (!isLoopback(address) || isHere || (!isLoopback(named.host) && named.host === hostAndPort(winner).host)) return [];
   return [
-    `${loser} is on another machine or behind a tunnel, and would look for ${winner} at its own ${address}: name the winner by an address that it reaches, or write that address into its host command \`replace\``,
+    `${loser} is on another machine or behind a tunnel, and would look for ${winner} at its own ${address}: name the winner by an address that it reaches, or write that address into its commands in --hosts`,
   ];
 }
 

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { type Answer, replicationGraph, type View } from '../watch/index.ts';
 import { changeAmongPrimaries, planOf } from './plan.ts';
-import { evidenceIn, fingerprintOf, movedBy, sidesOf } from './situation.ts';
+import { evidenceIn, fingerprintOf, movedBy, proposalOf, sidesOf } from './situation.ts';
 
 const server = (node: string, timeline: number, position: number, more: Partial<Answer> = {}): Answer => ({
   node,
@@ -88,6 +88,26 @@ describe('the proposal', () => {
       ['a', 'b', 'b'],
     );
     expect(situation(server('a', 1, 900), server('b', 2, 400)).evidence[0]?.node).toBe('a');
+  });
+
+  it.for([
+    ['a', 500, 1000],
+    [null, 499, 1000],
+    [null, 0, 1],
+    ['a', null, 1000],
+  ] as const)('is %s if the side with the replicas holds %s keys, and the other side %s', ([proposal, ...amounts]) => {
+    const { sides, evidence } = situation(server('a', 1, 150), server('b', 2, 400), server('c', 1, 150, standby('a')));
+    const measured = sides.map((side, i) => ({ ...side, data: { amount: amounts[i] ?? null, unit: 'keys', latestWrite: null } as const }));
+    expect(proposalOf({ sides: measured, evidence })).toBe(proposal);
+  });
+
+  it('quotes why the other primary takes no writes, and says nothing of one that is only deposed or not known to commit', () => {
+    const reasons = (a: Partial<Answer>, b: Partial<Answer>) =>
+      situation(server('a', 2, 150, a), server('b', 2, 150, b)).evidence.map(({ reason }) => reason);
+    const readOnly = { heldBack: 'read-only', commit: { can: 'no', reason: 'is set to read-only' } } as const;
+    expect(reasons({}, readOnly)).toEqual(['accepts writes, while b is set to read-only']);
+    expect(reasons({}, { heldBack: 'deposed', commit: { can: 'no', reason: 'is not the primary that the Sentinels chose' } })).toEqual([]);
+    expect(reasons({ commit: { can: 'unknown', reason: 'does not show it' } }, readOnly)).toEqual([]);
   });
 
   it('is absent if nothing tells the sides apart', () => {

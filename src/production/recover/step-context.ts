@@ -148,7 +148,7 @@ export class JournalledContext implements StepContext {
     if (result === 0) return;
     this.forgetHostCommand(node, action);
     const outcome = typeof result === 'number' ? `exit code ${result}` : result;
-    const [advice] = action === 'start' ? [] : adviseInherit(node, commands);
+    const [advice] = action === 'start' ? [] : adviseInherit(this.#surroundings.hosts, [node]);
     throw new LightconeError(
       'LC_ENVIRONMENT',
       `the command \`${action}\` of ${node} failed (${outcome}): read ${base}.log, correct it, and run the same command again${advice === undefined ? '' : `; ${advice}`}`,

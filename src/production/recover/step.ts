@@ -179,6 +179,8 @@ export interface RecoverableCluster {
   /** `HOST:PORT` of every address. */
   readonly nodes: readonly string[];
   look(): Promise<ReplicationGraph>;
+  /** The automation, if `look` does not ask it. */
+  lookAtAutomation?(): Promise<ReplicationGraph>;
   /** Only reads. Throws LC_RECOVERY if there is nothing to recover, or if the sides are unclear. */
   assess(graph: ReplicationGraph): Promise<Assessment>;
   /** A pure function of the plan. The executor adds a last step, which waits until `watch` finds the cluster healthy. */

@@ -89,7 +89,6 @@ class EtcdCluster implements RecoverableCluster {
     const needsHashes = graph.servers.every(isAnswering) && graph.shards[0]?.claimants.length === 1;
     const sides = await this.#withForks(etcdSides(needsHashes ? await this.#graph(LONG_MS, LONG_MS) : graph));
     const isOneLog = sides.every((side) => sharesLog(side, sides[0] as Side));
-    const isFenced = graph.servers.some(({ commit }) => commit.can === 'no' && commit.reason === FENCED);
     const apart = 'keep the sides apart until the loser is stopped: a member that reaches one started with --force-new-cluster shuts down';
     const statuses = await Promise.all(sides.map((side) => statusOfSide(side, (node) => this.#member(node))));
     const found = findObstacles(statuses, this.#options.hasCopy);
@@ -106,11 +105,7 @@ class EtcdCluster implements RecoverableCluster {
           ({ name, address }) => `the member ${address ?? name} was not named, and may be on any side: add its address`,
         ),
       ],
-      notes: [
-        isOneLog ? 'the members follow one leader, but have different data' : apart,
-        ...(isFenced ? ['a side is fenced by an earlier recovery'] : []),
-        ...found.notes,
-      ],
+      notes: [isOneLog ? 'the members follow one leader, but have different data' : apart, ...found.notes],
     };
   }
 

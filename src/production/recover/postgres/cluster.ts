@@ -75,6 +75,8 @@ class PostgresCluster implements RecoverableCluster {
     return replicationGraph(await lookAtPostgres(addresses, this.#options.timeoutMs));
   };
 
+  readonly lookAtAutomation = async (): Promise<ReplicationGraph> => replicationGraph((await this.#patroni?.look()) ?? []);
+
   async assess(graph: ReplicationGraph): Promise<Assessment> {
     const sides = sidesOf(graph);
     const servers = sides.flatMap(({ node, followers }) => [node, ...followers]).map((node) => this.#server(node));

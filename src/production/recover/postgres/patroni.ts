@@ -5,7 +5,7 @@
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Broken, HttpExchange } from '../../../clusters/adapters/index.ts';
-import { type Json, object, type ServerAddress } from '../../watch/index.ts';
+import { type Json, lookAtPatroni, object, PAUSE_KEY, type ServerAddress, type View } from '../../watch/index.ts';
 import { type Check, ServerError, type Step, type StepContext } from '../step.ts';
 import type { Server } from './server.ts';
 
@@ -28,6 +28,9 @@ function patchesFor(config: Json): { readonly during: Json; readonly after: Json
   return { during: patch(loopWait, () => false), after: patch(config.loop_wait, (name) => postgresql[name]) };
 }
 
+/** The patch that ends a pause of this recovery. */
+const resumePatch = (context: StepContext): Json => ({ ...context.recall<Json>(CHANGED_SETTINGS), pause: null, [PAUSE_KEY]: null });
+
 export class Patroni {
   readonly #members: readonly ServerAddress[];
   readonly #timeoutMs: number;
@@ -37,6 +40,8 @@ export class Patroni {
     this.#members = members;
     this.#timeoutMs = timeoutMs;
   }
+
+  readonly look = (): Promise<readonly View[]> => lookAtPatroni(this.#members, this.#timeoutMs);
 
   /** `/patroni` answers with the status 503 too. Throws ServerError. */
   async #ask(member: ServerAddress, method: string, path: string, body = ''): Promise<Json> {
@@ -145,14 +150,15 @@ export class Patroni {
     const { during, after } = patchesFor(config);
     if (context.recall(WAS_PAUSED) === undefined) context.remember(WAS_PAUSED, config.pause === true);
     context.remember(CHANGED_SETTINGS, { ...context.recall<Json>(CHANGED_SETTINGS), ...after });
-    await this.#patch({ ...during, pause: true });
+    const mark = context.recall(WAS_PAUSED) === true ? {} : { [PAUSE_KEY]: JSON.stringify(resumePatch(context)) };
+    await this.#patch({ ...during, pause: true, ...mark });
     if (Object.keys(during).length > 0)
       context.say(`Until this recovery ends, Patroni has ${JSON.stringify(during)} instead of ${JSON.stringify(after)}.`);
   }
 
   async #resume(context: StepContext): Promise<void> {
-    const [wasPaused, settings] = [context.recall(WAS_PAUSED) === true, context.recall<Json>(CHANGED_SETTINGS)];
-    await this.#patch({ ...settings, pause: wasPaused ? true : null });
+    const wasPaused = context.recall(WAS_PAUSED) === true;
+    await this.#patch(wasPaused ? { ...context.recall<Json>(CHANGED_SETTINGS), pause: true } : resumePatch(context));
     if (wasPaused) return context.say('Patroni was paused before this recovery, and stays paused.');
     await context.until('every member of Patroni has resumed', () => this.#allShow(false));
   }

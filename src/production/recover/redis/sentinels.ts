@@ -4,7 +4,7 @@
  * still answers clients, and the pause survives its restart. The wrong name aborts its whole transaction, including CONFIG REWRITE.
  */
 import { redisFields } from '../../../clusters/adapters/index.ts';
-import { nodeAt } from '../../watch/index.ts';
+import { nodeAt, PAUSE_SYNCS } from '../../watch/index.ts';
 import { refusal } from '../situation.ts';
 import { ServerError, type Step, type StepContext } from '../step.ts';
 import { commandText } from '../step-context.ts';
@@ -87,17 +87,22 @@ export class Sentinels {
     return [...new Set(missing.map(({ ip, port }) => nodeAt(ip, port)))];
   }
 
-  async #rename(to: (command: string) => string): Promise<void> {
-    const words = ROLE_COMMANDS.flatMap((command) => ['rename-command', command, to(command)]);
-    for (const sentinel of this.all) await sentinel.call('SENTINEL', 'SET', await this.#name(), ...words);
+  /** Sentinel does not show the wrong name, so `parallel-syncs` carries a mark by which `watch` sees the pause. */
+  async #setPaused(isPaused: boolean): Promise<void> {
+    const words = ROLE_COMMANDS.flatMap((command) => ['rename-command', command, isPaused ? 'PAUSED-BY-LIGHTCONE-RECOVER' : command]);
+    for (const sentinel of this.all) {
+      const own = Number((await this.#primaryAt(sentinel))['parallel-syncs']) % PAUSE_SYNCS;
+      const mark = own > 0 && own < 1000 ? ['parallel-syncs', String(isPaused ? own + PAUSE_SYNCS : own)] : [];
+      await sentinel.call('SENTINEL', 'SET', await this.#name(), ...words, ...mark);
+    }
   }
 
   pauseStep(): Step {
     return {
       id: 'pause Sentinel',
       title: 'Pause the Sentinels, which would erase one side within seconds, by giving them a wrong name for SLAVEOF',
-      undo: { title: 'resume the Sentinels', resumesAutomation: true, run: () => this.#rename((command) => command) },
-      run: () => this.#rename(() => 'PAUSED-BY-LIGHTCONE-RECOVER'),
+      undo: { title: 'resume the Sentinels', resumesAutomation: true, run: () => this.#setPaused(false) },
+      run: () => this.#setPaused(true),
     };
   }
 
@@ -177,7 +182,7 @@ export class Sentinels {
       undo: 'unneeded',
       run: async (context) => {
         await this.awaitFlags(context, winner, 'a healthy primary', /^master$/);
-        await this.#rename((command) => command);
+        await this.#setPaused(false);
       },
     };
   }
