@@ -55,7 +55,7 @@ describe.skipIf(redisProgram === null)('the plan for Redis (needs redis-server)'
   it.for([
     ['is still empty', 0, false, 'holds less than half as much as'],
     ['has been filled again', 20, false, 'may have begun its history by a restart'],
-['has loaded an old snapshot', 20, true, 'may have begun its history by a restart'],
+    ['has loaded an old snapshot', 20, true, 'may have begun its history by a restart'],
   ] as const)('does not propose a primary with the most replicas that has restarted and %s', async ([, refilled, hasSnapshot, doubt]) => {
     const { stage, loser: old, winner: promoted, own, other, fork } = await redisPair();
     for (let i = 0; i < 10; i++) await own.set(`order:${i}`, 'paid');
@@ -199,9 +199,10 @@ it.skipIf(etcdProgram === null)('the plan for etcd counts the keys of each side 
   const all = await EtcdServer.cluster(stage);
   const [first, , forced] = all;
   await forceNewCluster(stage, forced);
-  for (const key of ['a', 'b', 'c', 'e', 'f']) await stage.until('the forced member takes writes', async () => (await forced.put(key, 'x')) > 0);
-  await stage.until('the others take writes', async () => (await first.put('d', 'x')) > 0);
-  await stage.until('both have the write', async () => (await all[1].put('d', 'x')) > 0);
+  for (const key of ['a', 'b', 'c', 'd', 'e'])
+    await stage.until('the forced member takes writes', async () => (await forced.put(key, 'x')) > 0);
+  await stage.until('the others take writes', async () => (await first.put('other', 'x')) > 0);
+  await stage.until('both have the write', async () => (await all[1].put('other', 'x')) > 0);
   const { sides, proposal } = await planOf(all.map(({ url }) => url).join(' '));
   expect(sides.map(({ data }) => data)).toMatchObject([{ amount: 2 }, { amount: 5, latestWrite: null }]);
   expect(proposal).toBeNull();

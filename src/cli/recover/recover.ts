@@ -118,13 +118,9 @@ async function rememberAddresses({ journal }: RecoveryFolder, args: Arguments, i
   journal.append({ type: 'fact', key: ADDRESSES, value: Object.fromEntries(entries) });
 }
 
-async function apply(
-  cluster: RecoverableCluster,
-  folder: RecoveryFolder,
-  surroundings: Surroundings,
-  args: Arguments,
-  io: Io,
-): Promise<void> {
+type Action = (cluster: RecoverableCluster, folder: RecoveryFolder, surroundings: Surroundings, args: Arguments, io: Io) => Promise<void>;
+
+const apply: Action = async (cluster, folder, surroundings, args, io) => {
   await prepare(cluster, folder, args, io);
   for (const advice of adviseInherit(surroundings.hosts, cluster.nodes)) io.out(`Note: ${advice}.`);
   await rememberAddresses(folder, args, io);
@@ -134,15 +130,9 @@ async function apply(
   folder.journal.append({ type: 'finished' });
   const headline = `Recovered: ${args.text('keep')} was kept, and every other server follows it.`;
   io.out(`\n${sectionsAsText(headline, savedSections(folder), io.width)}\n\nReview: ${review}`);
-}
+};
 
-async function undo(
-  cluster: RecoverableCluster,
-  folder: RecoveryFolder,
-  surroundings: Surroundings,
-  args: Arguments,
-  io: Io,
-): Promise<void> {
+const undo: Action = async (cluster, folder, surroundings, args, io) => {
   const { plan } = folder.journal;
   if (plan === null) throw refusal('there is no unfinished recovery to undo: run the command where it was begun, or name its --folder');
   await cluster.lock(plan);
@@ -150,7 +140,7 @@ async function undo(
   io.out('Undone. The split brain goes on.');
   if (isPaused)
     io.out("The automation stays paused, because it would discard one side's writes. Apply a new plan, or add --resume-automation.");
-}
+};
 
 async function act(cluster: RecoverableCluster, hosts: HostCommands, args: Arguments, io: Io): Promise<number> {
   const wait = args.text('wait');

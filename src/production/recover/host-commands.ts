@@ -33,17 +33,7 @@ export const usesKeepHost = ({ rewind, replace }: HostCommands[string] = {}): bo
   (rewind ?? replace) === undefined || `${rewind} ${replace}`.includes('{keepHost}');
 
 /** The names that may stand in braces in an argument. The last three are for etcd. */
-const placeholders: readonly string[] = [
-  'host',
-  'port',
-  'keepHost',
-  'keepPort',
-  'copyFolder',
-  'script',
-  'name',
-  'peerUrls',
-  'initialCluster',
-];
+const placeholders = ['host', 'port', 'keepHost', 'keepPort', 'copyFolder', 'script', 'name', 'peerUrls', 'initialCluster'];
 /** `${name}` is left to the shell that the command may start. */
 const PLACEHOLDER = /(?<!\$)\{([A-Za-z]+)\}/g;
 

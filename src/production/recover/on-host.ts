@@ -3,7 +3,7 @@ import { networkInterfaces } from 'node:os';
 import { LightconeError } from '../../base/core/index.ts';
 import { isAnswering, lineageOf, type ReplicationGraph } from '../watch/index.ts';
 import { type HostAction, hostAndPort } from './host-commands.ts';
-import { type Check, ServerError, type StepContext } from './step.ts';
+import { type Check, ignoringServer, type StepContext } from './step.ts';
 
 const isLoopback = (host: string): boolean => /^(localhost$|127\.|::1?$|0\.0\.0\.0$|\/)/.test(host);
 export const isOwnAddress = (host: string): boolean =>
@@ -31,7 +31,7 @@ export async function onHost(
   check: Check,
   values: { readonly [name: string]: string } = {},
 ): Promise<void> {
-  if ((await check().catch((error: unknown) => (error instanceof ServerError ? '' : Promise.reject(error)))) === true) return;
+  if ((await check().catch(ignoringServer)) === true) return;
   const user = printed.some(([program]) => program === 'systemctl') ? 'root' : 'the owner of its files';
   if (!context.hasHostCommand(node, action))
     return await context.askOperator(`Run this on the host of ${node} as ${user}, or use your service manager`, printed, check);

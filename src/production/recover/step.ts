@@ -154,6 +154,8 @@ export class ServerError extends LightconeError {
   }
 }
 
+export const ignoringServer = (error: unknown): null | Promise<never> => (error instanceof ServerError ? null : Promise.reject(error));
+
 export interface Assessment extends Situation {
   /** Reasons why `--apply` would be refused, each with what to do. */
   readonly obstacles: readonly string[];

@@ -14,7 +14,15 @@ import type { ClusterOptions } from '../clusters.ts';
 import { hasStopped } from '../on-host.ts';
 import { losersOf, type RecoveryPlan, serversIn, winnerOf } from '../plan.ts';
 import { bestBy, movedBy, refusal, type Side, type SideData, withData } from '../situation.ts';
-import { type Assessment, type Prevention, type RecoverableCluster, ServerError, type Step, type StepContext } from '../step.ts';
+import {
+  type Assessment,
+  ignoringServer,
+  type Prevention,
+  type RecoverableCluster,
+  ServerError,
+  type Step,
+  type StepContext,
+} from '../step.ts';
 import { adviseClientsStep, cancelWatchesStep, clientAdvice, revokeLeasesStep } from './clients.ts';
 import { fenceStep, unfence } from './fence.ts';
 import { checkForcedStep, recallForceWarnings } from './forced.ts';
@@ -30,12 +38,9 @@ const etcd = watchedSystem(['http:']);
 const losingNodes = (plan: RecoveryPlan): readonly string[] => losersOf(plan).flatMap(({ node, followers }) => [node, ...followers]);
 
 /** etcd keeps no time of a write, and a fenced member refuses to count its keys. */
-async function readData(member: Member, side: Side): Promise<SideData> {
-  const amount = await member.call('kv/range', { key: 'AA==', range_end: 'AA==', count_only: true, serializable: true }).then(
-    ({ count = 0 }) => Number(count),
-    (error: unknown) => (error instanceof ServerError ? null : Promise.reject(error)),
-  );
-  return { amount, unit: 'keys', latestWrite: movedBy(side) === 0 ? 'before the fork' : null };
+async function readData(member: Member): Promise<SideData> {
+  const all = await member.call('kv/range', { key: 'AA==', range_end: 'AA==', count_only: true, serializable: true }).catch(ignoringServer);
+  return { amount: all === null ? null : Number(all.count ?? 0), unit: 'keys', latestWrite: null };
 }
 
 class EtcdCluster implements RecoverableCluster {
@@ -94,7 +99,7 @@ class EtcdCluster implements RecoverableCluster {
     const found = findObstacles(statuses, this.#options.hasCopy);
     return {
       ...found,
-      sides: await withData(sides, (side) => readData(this.#member(side.node), side)),
+      sides: await withData(sides, (side) => readData(this.#member(side.node))),
       evidence: [
         ...bestBy(sides, ({ followers }) => followers.length, `has the most members ${isOneLog ? 'with equal data' : 'on its side'}`),
         ...bestBy(sides, (side) => movedBy(side) ?? 0, 'has written the most revisions since the fork'),

@@ -2,7 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { FENCE_MEMBER } from '../../watch/index.ts';
 import { refusal } from '../situation.ts';
-import { ServerError } from '../step.ts';
+import { ignoringServer } from '../step.ts';
 import type { Member } from './member.ts';
 
 const ID = FENCE_MEMBER;
@@ -10,11 +10,6 @@ const TTL_SECONDS = 3;
 const RENEW_MS = 500;
 /** An election gives every lease its time again, and some more. */
 const PATIENCE_MS = 10_000;
-
-const ignoringServer = (error: unknown): null => {
-  if (error instanceof ServerError) return null;
-  throw error;
-};
 
 /** Returns the function that releases it. Throws LC_RECOVERY if another process renews the lease. */
 export async function lockAt(member: Member): Promise<() => Promise<void>> {

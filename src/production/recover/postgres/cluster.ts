@@ -12,7 +12,6 @@ import {
   watchedSystem,
 } from '../../watch/index.ts';
 import type { ClusterOptions } from '../clusters.ts';
-import { usesKeepHost } from '../host-commands.ts';
 import { changeAmongPrimaries, losersOf, type RecoveryPlan, winnerOf } from '../plan.ts';
 import { type Evidence, evidenceIn, movedBy, refusal, sidesOf, withData } from '../situation.ts';
 import { type Assessment, type Prevention, type RecoverableCluster, ServerError, type Step, type StepContext } from '../step.ts';
@@ -110,14 +109,9 @@ class PostgresCluster implements RecoverableCluster {
   steps(plan: RecoveryPlan): readonly Step[] {
     const [winner, winnerSide, losers] = [this.#server(plan.keep), winnerOf(plan), losersOf(plan)];
     const { hasCopy, hosts = {} } = this.#options;
-    const shared = { winner, winnerSide, hasCopy, patroni: this.#patroni, look: this.look };
-    const resyncs: readonly Resync[] = losers.flatMap((side) =>
-      [side.node, ...side.followers].map((node) => ({
-        ...shared,
-        server: this.#server(node),
-        side,
-        usesKeepHost: usesKeepHost(hosts[node]),
-      })),
+    const shared = { winner, winnerSide, hasCopy, hosts, patroni: this.#patroni, look: this.look };
+    const resyncs = losers.flatMap((side) =>
+      [side.node, ...side.followers].map((node): Resync => ({ ...shared, server: this.#server(node), side })),
     );
     const heads = resyncs.filter(({ server, side }) => server.node === side.node);
     const each = (chosen: readonly Resync[], step: (resync: Resync) => Step): Step[] => chosen.map((one) => unlessResynced(one, step(one)));

@@ -19,7 +19,7 @@ export interface Installation {
 /** A service manager may have given these in ways that `pg_settings` does not show as the command line. */
 const ALWAYS_PRINTED = ['port', 'listen_addresses', 'config_file', 'hba_file', 'ident_file', 'unix_socket_directories'];
 
-const PROGRAMS = "SELECT setting FROM pg_config WHERE name = 'BINDIR'";
+export const PROGRAMS = "SELECT setting FROM pg_config WHERE name = 'BINDIR'";
 /** Only a superuser may read `pg_config`. */
 const DEBIAN_PROGRAMS = `SELECT '/usr/lib/postgresql/' || current_setting('server_version_num')::int / 10000 || '/bin'
   WHERE current_setting('server_version') ~ 'Debian|Ubuntu'`;

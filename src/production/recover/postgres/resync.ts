@@ -1,6 +1,7 @@
 /** The step that turns a stopped server of the losing side into a standby of the winner: `pg_rewind` or a new copy, and a start. */
 
 import { isAnswering, type ReplicationGraph } from '../../watch/index.ts';
+import type { HostCommands } from '../host-commands.ts';
 import { isFailedCommand } from '../host-process.ts';
 import { INTACT } from '../journal.ts';
 import { following, hasStopped, onHost } from '../on-host.ts';
@@ -30,7 +31,7 @@ export interface Resync {
   readonly winnerSide: Side;
   /** A person states that a full copy exists. */
   readonly hasCopy: boolean;
-  readonly usesKeepHost: boolean;
+  readonly hosts: HostCommands;
   readonly patroni: Patroni | null;
   look(): Promise<ReplicationGraph>;
 }

@@ -1,6 +1,7 @@
 /** The step that stops a server of a losing side, once all that it has is saved and copied. */
 
 import { isAnswering } from '../../watch/index.ts';
+import { usesKeepHost } from '../host-commands.ts';
 import { LEFT_TO_DO } from '../journal.ts';
 import { hasStopped, onHost } from '../on-host.ts';
 import { refusal } from '../situation.ts';
@@ -67,7 +68,7 @@ async function lacksWalOfFork({ server, side, winner }: Resync): Promise<boolean
 async function checkBeforeStop(context: StepContext, resync: Resync): Promise<void> {
   const { server, side, hasCopy } = resync;
   const { node } = server;
-  if (resync.usesKeepHost) await awaitRoute(context, server, resync.winner);
+  if (usesKeepHost(resync.hosts[node])) await awaitRoute(context, server, resync.winner);
   if (node === side.node) {
     await checkLoser(context, resync);
     checkSaveFormat(context, node);

@@ -12,41 +12,16 @@ import {
 import { primaryWithStandbys } from '../audited-plans.ts';
 import type { ClusterOptions } from '../clusters.ts';
 import { changeAmongPrimaries, losersOf, type RecoveryPlan, serversIn, winnerOf } from '../plan.ts';
-import {
-  amountOf,
-  type Evidence,
-  evidenceIn,
-  historyOf,
-  movedBy,
-  refusal,
-  type Side,
-  type SideData,
-  sidesOf,
-  withData,
-} from '../situation.ts';
-import { type Assessment, type Prevention, type RecoverableCluster, ServerError, type Step, type StepContext } from '../step.ts';
+import { amountOf, type Evidence, evidenceIn, historyOf, refusal, type Side, sidesOf, withData } from '../situation.ts';
+import { type Assessment, ignoringServer, type Prevention, type RecoverableCluster, type Step, type StepContext } from '../step.ts';
 import { fenceStep, replicasNeeded } from './fence.ts';
 import { lockAt } from './lock.ts';
-import { findObstacles } from './obstacles.ts';
+import { findObstacles, readData } from './obstacles.ts';
 import { compareStep, prepareStep, type Resync, reopenStep, resyncStep, settleStep } from './resync.ts';
 import { checkFilesStep, type RoleSource } from './roles.ts';
 import { saveStep } from './save.ts';
 import { Sentinels } from './sentinels.ts';
-import { databasesIn, Server } from './server.ts';
-
-/** Redis keeps no time of a write. A primary that was never promoted, and whose history no other side continues, has begun that at a start. */
-async function readData(server: Server, side: Side): Promise<SideData> {
-  const info = await server.info();
-  const amount = databasesIn(info).reduce((sum, database) => sum + Number(/keys=(\d+)/.exec(info[`db${database}`] ?? '')?.[1]), 0);
-  const data = {
-    amount,
-    unit: 'keys',
-    latestWrite: movedBy(side) === 0 && info.repl_backlog_active === '1' ? 'before the fork' : null,
-  } as const;
-  const wasPromoted = /^cmdstat_(replicaof|slaveof):calls=[1-9]/m.test(String(await server.call('INFO', 'commandstats')));
-  if (!side.leads || wasPromoted || Object.values(side.forks).some((fork) => fork?.history === info.master_replid)) return data;
-  return { ...data, signOfLoss: `shows no promotion, and may have begun its history by a restart ${info.uptime_in_seconds} s ago` };
-}
+import { Server } from './server.ts';
 
 class RedisCluster implements RecoverableCluster {
   readonly system = watchedSystem(['redis:']);
@@ -153,10 +128,7 @@ class RedisCluster implements RecoverableCluster {
   }
 
   async lock(plan: RecoveryPlan): Promise<void> {
-    for (const { node } of plan.sides)
-      await lockAt(this.#server(node), 'recover').catch((error: unknown) =>
-        error instanceof ServerError && node !== plan.keep ? null : Promise.reject(error),
-      );
+    for (const { node } of plan.sides) await lockAt(this.#server(node), 'recover').catch(node === plan.keep ? undefined : ignoringServer);
     const [winner] = replicationGraph(await lookAtRedis([this.#server(plan.keep).address], this.#options.timeoutMs)).servers.filter(
       isAnswering,
     );

@@ -2,8 +2,8 @@
 import { listed } from '../../watch/index.ts';
 import type { HostCommands } from '../host-commands.ts';
 import { loopbackObstacles } from '../on-host.ts';
-import { movedBy, type Side } from '../situation.ts';
-import type { Assessment } from '../step.ts';
+import { movedBy, type Side, type SideData } from '../situation.ts';
+import { type Assessment, ignoringServer } from '../step.ts';
 import { findIncompatibilities, findReplicationPort } from './compatibility.ts';
 import { findEditRisk, hasStoredRole } from './config-file.ts';
 import { cannotReadMinReplicas } from './fence.ts';
@@ -13,7 +13,7 @@ import { grantFor, missingRights, TO_COMPARE, TO_LOCK, TO_READ_STREAM } from './
 import { describeEdit, MANUAL_ROLES_GIVEN, type RoleSource, STORE_ROLES_YOURSELF } from './roles.ts';
 import { offsetOf, surplusOf } from './saved-point.ts';
 import type { Sentinels } from './sentinels.ts';
-import { type Fields, listOf, type Server } from './server.ts';
+import { databasesIn, type Fields, listOf, type Server } from './server.ts';
 
 /** The spooled stream, and the three files that are made of it. */
 const FILE_BYTES_PER_STREAM_BYTE = 10;
@@ -170,7 +170,7 @@ class Findings {
     if (command?.includes('{keepHost}') === false) return [];
     const { ip = winner.address.host } = (command === undefined ? await this.#survey.sentinels?.entryOf(winner) : undefined) ?? {};
     // Before Redis 6.2, or without the right to ask, only the name is known.
-    const seen = / laddr=(\S+)/.exec(String(await server.call('CLIENT', 'INFO').catch(() => '')))?.[1];
+    const seen = / laddr=(\S+)/.exec(String(await server.call('CLIENT', 'INFO').catch(ignoringServer)))?.[1];
     return loopbackObstacles(server.node, seen ?? server.node, winner.node, ip);
   }
 
@@ -205,6 +205,16 @@ class Findings {
       }
     return [...new Set(found)].filter((obstacle) => !this.obstacles.has(obstacle));
   }
+}
+
+/** Redis keeps no time of a write. A primary that was never promoted, and whose history no other side continues, began it at a start. */
+export async function readData(server: Server, side: Side): Promise<SideData> {
+  const info = await server.info();
+  const amount = databasesIn(info).reduce((sum, database) => sum + Number(/keys=(\d+)/.exec(info[`db${database}`] ?? '')?.[1]), 0);
+  const data = { amount, unit: 'keys', latestWrite: null } as const;
+  const wasPromoted = /^cmdstat_(replicaof|slaveof):calls=[1-9]/m.test(String(await server.call('INFO', 'commandstats')));
+  if (!side.leads || wasPromoted || Object.values(side.forks).some((fork) => fork?.history === info.master_replid)) return data;
+  return { ...data, signOfLoss: `shows no promotion, and may have begun its history by a restart ${info.uptime_in_seconds} s ago` };
 }
 
 /** A snapshot is rarely larger than the same data in memory. */

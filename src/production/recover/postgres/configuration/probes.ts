@@ -3,6 +3,7 @@ import { type HostCommands, usesKeepHost } from '../../host-commands.ts';
 import { loopbackObstacles } from '../../on-host.ts';
 import type { StepContext } from '../../step.ts';
 import { hex8 } from '../copy/wal-check.ts';
+import { PROGRAMS } from '../installation.ts';
 import { IS_SUPERUSER, type Server } from '../server.ts';
 import { literal } from '../sql-text.ts';
 import { type Conninfo, formatConninfo, leadsTo, optionsMatching, parseConninfo } from './conninfo.ts';
@@ -13,8 +14,6 @@ export interface Remarks {
   readonly obstacles: readonly string[];
   readonly notes: readonly string[];
 }
-
-const PROGRAMS = "(SELECT setting FROM pg_config WHERE name = 'BINDIR')";
 
 /** It succeeds if the login has the outcome `expected`. */
 const LOG_IN = `outcome=admitted
@@ -39,7 +38,7 @@ async function loginVariables(own: Conninfo, keepsLogin: boolean, winner: Server
     ? optionsMatching(own, /^(user|passfile|service|channel_binding|(ssl|gss|krb)\w+)$/)
     : { ...optionsMatching(own, PROTECTION), user: await winner.administrator() };
   return {
-    programs: PROGRAMS,
+    programs: `(${PROGRAMS})`,
     conninfo: literal(formatConninfo({ ...login, ...address, dbname: 'replication', replication: 'true', connect_timeout: 2 })),
     has_password: literal(own.has('password') || !keepsLogin ? 'yes' : ''),
   };
@@ -75,7 +74,7 @@ export async function inspectReplication(server: Server, winner: Server, command
 /** Waits while `pg_isready` on the server's host says "no response", with exit code 2. */
 export async function awaitRoute(context: StepContext, server: Server, { node, address: { host, port } }: Server): Promise<void> {
   if (!(await server.holds(IS_SUPERUSER))) return;
-  const variables = { programs: PROGRAMS, conninfo: literal(formatConninfo({ host, port })) };
+  const variables = { programs: `(${PROGRAMS})`, conninfo: literal(formatConninfo({ host, port })) };
   const probe = scriptStatement('"$programs/pg_isready" -q -d "$conninfo" </dev/null || [ $? != 2 ]', variables);
   const advice = 'it gets no answer there: connect the sides, or use --undo and name the winner by another address';
   await context.until(`${server.node} reaches ${node}`, async () => (await server.programSucceeds(probe)) || advice);
