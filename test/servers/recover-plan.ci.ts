@@ -7,7 +7,6 @@ import { pipeline } from 'node:stream';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { runInProcess } from '../../src/cli/testing.ts';
 import { openCluster } from '../../src/production/recover/index.ts';
-import type { StepContext } from '../../src/production/recover/step.ts';
 import { forceNewCluster } from '../../tools/drills/recover/etcd-scenes.ts';
 import { EtcdServer, etcdProgram } from '../../tools/drills/table/etcd-servers.ts';
 import { HOST, leader, member, missingForPatroni, request } from '../../tools/drills/table/patroni-servers.ts';
@@ -227,7 +226,7 @@ it.skipIf(missingForPatroni().length > 0)(
     const plan = { system: 'postgres', nodes: cluster.nodes, keep: nodeOf(winner), sides, evidence: [] };
     const facts = new Map<string, unknown>();
     const context = { remember: facts.set.bind(facts), recall: facts.get.bind(facts), say() {} };
-    await cluster.steps(plan)[0]?.run(context as unknown as StepContext);
+    await cluster.steps(plan)[0]?.run(context as never);
     await stage.until('the leader is paused', async () => (await request(winner, '/patroni')).includes('"pause": true'));
     const { err } = await runInProcess(`recover ${addressOf(winner)} ${addressOf(loser)} --timeout 20s`);
     expect(err).toMatch(/no split brain.*Patroni is paused by `lightcone recover`/);
