@@ -37,7 +37,7 @@ import { etcdSides, sharesLog } from './sides.ts';
 const etcd = watchedSystem(['http:']);
 const losingNodes = (plan: RecoveryPlan): readonly string[] => losersOf(plan).flatMap(({ node, followers }) => [node, ...followers]);
 
-/** etcd keeps no time of a write, and a fenced member refuses to count its keys. */
+/** etcd keeps no time of a write. A serializable read needs no leader, and works behind the fence. */
 async function readData(member: Member): Promise<SideData> {
   const all = await member.call('kv/range', { key: 'AA==', range_end: 'AA==', count_only: true, serializable: true }).catch(ignoringServer);
   return { amount: all === null ? null : Number(all.count ?? 0), unit: 'keys', latestWrite: null };
