@@ -13,8 +13,16 @@ import { raftGroup } from '../audited-plans.ts';
 import type { ClusterOptions } from '../clusters.ts';
 import { hasStopped } from '../on-host.ts';
 import { losersOf, type RecoveryPlan, serversIn, winnerOf } from '../plan.ts';
-import { bestBy, movedBy, refusal, type Side } from '../situation.ts';
-import { type Assessment, type Prevention, type RecoverableCluster, ServerError, type Step, type StepContext } from '../step.ts';
+import { bestBy, movedBy, refusal, type Side, type SideData, withData } from '../situation.ts';
+import {
+  type Assessment,
+  ignoringServer,
+  type Prevention,
+  type RecoverableCluster,
+  ServerError,
+  type Step,
+  type StepContext,
+} from '../step.ts';
 import { adviseClientsStep, cancelWatchesStep, clientAdvice, revokeLeasesStep } from './clients.ts';
 import { fenceStep, unfence } from './fence.ts';
 import { checkForcedStep, recallForceWarnings } from './forced.ts';
@@ -28,6 +36,12 @@ import { etcdSides, sharesLog } from './sides.ts';
 
 const etcd = watchedSystem(['http:']);
 const losingNodes = (plan: RecoveryPlan): readonly string[] => losersOf(plan).flatMap(({ node, followers }) => [node, ...followers]);
+
+/** etcd keeps no time of a write. A serializable read needs no leader, and works behind the fence. */
+async function readData(member: Member): Promise<SideData> {
+  const all = await member.call('kv/range', { key: 'AA==', range_end: 'AA==', count_only: true, serializable: true }).catch(ignoringServer);
+  return { amount: all === null ? null : Number(all.count ?? 0), unit: 'keys', latestWrite: null };
+}
 
 class EtcdCluster implements RecoverableCluster {
   /** Two logs cannot be compared by their indexes, but their revisions can. */
@@ -80,13 +94,12 @@ class EtcdCluster implements RecoverableCluster {
     const needsHashes = graph.servers.every(isAnswering) && graph.shards[0]?.claimants.length === 1;
     const sides = await this.#withForks(etcdSides(needsHashes ? await this.#graph(LONG_MS, LONG_MS) : graph));
     const isOneLog = sides.every((side) => sharesLog(side, sides[0] as Side));
-    const isFenced = graph.servers.some(({ commit }) => commit.can === 'no' && commit.reason === FENCED);
     const apart = 'keep the sides apart until the loser is stopped: a member that reaches one started with --force-new-cluster shuts down';
     const statuses = await Promise.all(sides.map((side) => statusOfSide(side, (node) => this.#member(node))));
     const found = findObstacles(statuses, this.#options.hasCopy);
     return {
       ...found,
-      sides,
+      sides: await withData(sides, (side) => readData(this.#member(side.node))),
       evidence: [
         ...bestBy(sides, ({ followers }) => followers.length, `has the most members ${isOneLog ? 'with equal data' : 'on its side'}`),
         ...bestBy(sides, (side) => movedBy(side) ?? 0, 'has written the most revisions since the fork'),
@@ -97,11 +110,7 @@ class EtcdCluster implements RecoverableCluster {
           ({ name, address }) => `the member ${address ?? name} was not named, and may be on any side: add its address`,
         ),
       ],
-      notes: [
-        isOneLog ? 'the members follow one leader, but have different data' : apart,
-        ...(isFenced ? ['a side is fenced by an earlier recovery'] : []),
-        ...found.notes,
-      ],
+      notes: [isOneLog ? 'the members follow one leader, but have different data' : apart, ...found.notes],
     };
   }
 

@@ -12,11 +12,11 @@ import {
 import { primaryWithStandbys } from '../audited-plans.ts';
 import type { ClusterOptions } from '../clusters.ts';
 import { changeAmongPrimaries, losersOf, type RecoveryPlan, serversIn, winnerOf } from '../plan.ts';
-import { type Evidence, evidenceIn, historyOf, refusal, type Side, sidesOf } from '../situation.ts';
-import { type Assessment, type Prevention, type RecoverableCluster, ServerError, type Step, type StepContext } from '../step.ts';
+import { amountOf, type Evidence, evidenceIn, historyOf, refusal, type Side, sidesOf, withData } from '../situation.ts';
+import { type Assessment, ignoringServer, type Prevention, type RecoverableCluster, type Step, type StepContext } from '../step.ts';
 import { fenceStep, replicasNeeded } from './fence.ts';
 import { lockAt } from './lock.ts';
-import { findObstacles } from './obstacles.ts';
+import { findObstacles, readData } from './obstacles.ts';
 import { compareStep, prepareStep, type Resync, reopenStep, resyncStep, settleStep } from './resync.ts';
 import { checkFilesStep, type RoleSource } from './roles.ts';
 import { saveStep } from './save.ts';
@@ -74,7 +74,7 @@ class RedisCluster implements RecoverableCluster {
       ({ node, membership }) => membership === 'monitor' && this.#server(node).address.isSentinel !== true,
     );
     if (misnamed !== undefined) throw refusal(`${misnamed.node} is a Sentinel: write its address as redis-sentinel://HOST:PORT/NAME`);
-    const sides = sidesOf(graph);
+    const sides = await withData(sidesOf(graph), (side) => readData(this.#server(side.node), side));
     await this.#checkRelated(sides);
     const chosen: Evidence[] = [];
     for (const { node, leads } of sides)
@@ -91,6 +91,7 @@ class RedisCluster implements RecoverableCluster {
       sentinels: this.#sentinels,
       hasCopy: this.#options.hasCopy,
       roles: this.#roles,
+      hosts: this.#options.hosts ?? {},
       serverOf: (node) => this.#server(node),
     });
     return { sides, evidence: [...chosen, ...evidenceIn(graph, sides, null)], ...found, notes: [...notes, ...found.notes] };
@@ -127,10 +128,7 @@ class RedisCluster implements RecoverableCluster {
   }
 
   async lock(plan: RecoveryPlan): Promise<void> {
-    for (const { node } of plan.sides)
-      await lockAt(this.#server(node), 'recover').catch((error: unknown) =>
-        error instanceof ServerError && node !== plan.keep ? null : Promise.reject(error),
-      );
+    for (const { node } of plan.sides) await lockAt(this.#server(node), 'recover').catch(node === plan.keep ? undefined : ignoringServer);
     const [winner] = replicationGraph(await lookAtRedis([this.#server(plan.keep).address], this.#options.timeoutMs)).servers.filter(
       isAnswering,
     );
@@ -140,14 +138,18 @@ class RedisCluster implements RecoverableCluster {
 
   /**
    * A winner that has restarted may have lost its data. Once a loser follows it, there is neither an undo nor a split brain for a new plan,
-   * so a person may confirm the winner. The losers have been saved by then.
+   * so a person may accept this one restart. The losers have been saved by then.
    */
   changeSince(plan: RecoveryPlan, graph: ReplicationGraph, saved: readonly string[], isIrreversible: boolean): string | null {
     const winner = graph.servers.filter(isAnswering).find(({ node }) => node === plan.keep);
     if (!isIrreversible || winner === undefined || historyOf(winner) === winnerOf(plan).history)
       return changeAmongPrimaries(plan, graph, saved);
-    if (!this.#options.isSameCluster)
-      throw refusal(`${plan.keep} has restarted during the recovery: check that it still has its data, and add --same-cluster to finish`);
+    const restart = historyOf(winner).slice(0, 8);
+    const now = amountOf({ ...winnerOf(plan), data: { amount: winner.view.stored?.keys ?? null, unit: 'keys', latestWrite: null } });
+    if (this.#options.acceptedRestart !== restart)
+      throw refusal(
+        `${plan.keep} has restarted during the recovery, and holds ${now}, where the plan found ${amountOf(winnerOf(plan))}: restore its data if they are lost, or add --accept-restart ${restart} to give every server what it holds now`,
+      );
     const sides = plan.sides.map((side) => (side.node === plan.keep ? { ...side, history: historyOf(winner), position: 0 } : side));
     return changeAmongPrimaries({ ...plan, sides }, graph, saved);
   }

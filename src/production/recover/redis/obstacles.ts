@@ -1,7 +1,9 @@
 /** What would stop the recovery of Redis halfway, and what it will be unable to save. It only reads. */
 import { listed } from '../../watch/index.ts';
-import { movedBy, type Side } from '../situation.ts';
-import type { Assessment } from '../step.ts';
+import type { HostCommands } from '../host-commands.ts';
+import { loopbackObstacles } from '../on-host.ts';
+import { movedBy, type Side, type SideData } from '../situation.ts';
+import { type Assessment, ignoringServer } from '../step.ts';
 import { findIncompatibilities, findReplicationPort } from './compatibility.ts';
 import { findEditRisk, hasStoredRole } from './config-file.ts';
 import { cannotReadMinReplicas } from './fence.ts';
@@ -11,7 +13,7 @@ import { grantFor, missingRights, TO_COMPARE, TO_LOCK, TO_READ_STREAM } from './
 import { describeEdit, MANUAL_ROLES_GIVEN, type RoleSource, STORE_ROLES_YOURSELF } from './roles.ts';
 import { offsetOf, surplusOf } from './saved-point.ts';
 import type { Sentinels } from './sentinels.ts';
-import { type Fields, listOf, type Server } from './server.ts';
+import { databasesIn, type Fields, listOf, type Server } from './server.ts';
 
 /** The spooled stream, and the three files that are made of it. */
 const FILE_BYTES_PER_STREAM_BYTE = 10;
@@ -22,6 +24,7 @@ export interface Survey {
   readonly sentinels: Sentinels | null;
   readonly hasCopy: boolean;
   readonly roles: RoleSource;
+  readonly hosts: HostCommands;
   serverOf(node: string): Server;
 }
 
@@ -161,6 +164,16 @@ class Findings {
     ];
   }
 
+  /** No command tries a connection without harm: MIGRATE writes at its target, and REPLICAOF ends the history that has the fork. */
+  async #addressObstacles(server: Server, winner: Server): Promise<readonly string[]> {
+    const command = this.#survey.hosts[server.node]?.replace?.join(' ');
+    if (command?.includes('{keepHost}') === false) return [];
+    const { ip = winner.address.host } = (command === undefined ? await this.#survey.sentinels?.entryOf(winner) : undefined) ?? {};
+    // Before Redis 6.2, or without the right to ask, only the name is known.
+    const seen = / laddr=(\S+)/.exec(String(await server.call('CLIENT', 'INFO').catch(ignoringServer)))?.[1];
+    return loopbackObstacles(server.node, seen ?? server.node, winner.node, ip);
+  }
+
   async #fenceObstacles(loser: Server): Promise<readonly string[]> {
     const unreadable = `this user cannot read min-replicas-to-write of ${loser.node}, to restore it after the fence: ${grantFor(loser, [READ_SETTINGS])}`;
     const denied = await this.#require(loser, 'prove the fence by a refused write', ['DEL k']);
@@ -186,10 +199,22 @@ class Findings {
         found.push(...(await this.#require(serverOf(node), 'set replica-priority for the failover', [READ_SETTINGS, SET_SETTINGS])));
     }
     for (const side of sides)
-      for (const server of [side.node, ...side.followers].map(serverOf))
+      for (const server of [side.node, ...side.followers].map(serverOf)) {
         if (side !== kept || !(await hasStoredRole(server))) found.push(...(await this.#roleObstacles(server, winner)));
+        if (side !== kept) found.push(...(await this.#addressObstacles(server, winner)));
+      }
     return [...new Set(found)].filter((obstacle) => !this.obstacles.has(obstacle));
   }
+}
+
+/** Redis keeps no time of a write. A primary that was never promoted, and whose history no other side continues, began it at a start. */
+export async function readData(server: Server, side: Side): Promise<SideData> {
+  const info = await server.info();
+  const amount = databasesIn(info).reduce((sum, database) => sum + Number(/keys=(\d+)/.exec(info[`db${database}`] ?? '')?.[1]), 0);
+  const data = { amount, unit: 'keys', latestWrite: null } as const;
+  const wasPromoted = /^cmdstat_(replicaof|slaveof):calls=[1-9]/m.test(String(await server.call('INFO', 'commandstats')));
+  if (!side.leads || wasPromoted || Object.values(side.forks).some((fork) => fork?.history === info.master_replid)) return data;
+  return { ...data, signOfLoss: `shows no promotion, and may have begun its history by a restart ${info.uptime_in_seconds} s ago` };
 }
 
 /** A snapshot is rarely larger than the same data in memory. */
