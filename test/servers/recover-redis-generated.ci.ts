@@ -22,6 +22,9 @@ const SEEDS_PER_PAIR = byLevel({ test: 3, all: 20 });
 /** Without pings, only writes move the offset. */
 const SETTINGS = ['repl-ping-replica-period 3600', 'repl-timeout 7200', 'repl-backlog-size 32mb'];
 
+/** The commands that may leave a new key with a deadline or NX. */
+const MAY_CLAIM = /EXPIRE|\b[EP]X|SET[EN]X|\bNX|RENAME|COPY|MOVE|RESTORE/;
+
 const CHOICES = {
   appendonly: ['no', 'yes'],
   maxmemory: ['0', '500mb', '1gb'],
@@ -159,6 +162,12 @@ async function checkInvariants(shop: Shop, accounts: Accounts, client: Redis, wi
   expect(await shop.findViolations(client), 'after further orders').toEqual([]);
 }
 
+/** `--only *` names every key, so none is left out, and the groups are made again. */
+function chooseFilter(seed: number, loser: Ledger) {
+  if (seed % 2 === 0) return { filter: ' --only *', claims: [] };
+  return { filter: '', claims: loser.entries.filter(({ commands }) => MAY_CLAIM.test(String(commands))) };
+}
+
 /** Returns the winner, the loser, and how many of how many transactions were put back. Accounts and migrations conflict on purpose, and do not count. */
 async function runSeed(stage: Stage, seed: number, primary: RedisServer, replica: RedisServer) {
   const dice = new Dice(seed);
@@ -207,17 +216,12 @@ async function runSeed(stage: Stage, seed: number, primary: RedisServer, replica
     await createAndDelete(other, ofLoser);
     await accounts.closeOne(other);
   }
-  // This filter names every key, so all come back, in groups that are made again.
-  const filter = seed % 2 === 0 ? ' --only *' : '';
-  const claims = own.entries.filter(
-    ({ commands }) => filter === '' && /EXPIRE|\b[EP]X|SET[EN]X|\bNX|RENAME|COPY|MOVE|RESTORE/.test(String(commands)),
-  );
+  const { filter, claims } = chooseFilter(seed, own);
   const before = await other.readAll();
   await reapply(folder, true, filter);
   expect(differing(before, await other.readAll()), 'a dry run').toEqual([]);
   if (usesFile) expect(pipeReapplyFile(folder, winner).stderr.replace(/^ERR skipped, .*\n/gm, '')).toBe('');
-  const outcomes = await reapply(folder, false, filter);
-  const after = await other.readAll();
+  const [outcomes, after] = [await reapply(folder, false, filter), await other.readAll()];
   // The file sees only values, so for it a key that is again as the loser found it counts as unchanged.
   const changesOf = (key: string) => other.entries.filter(({ changed }) => changed.includes(key)).length;
   const guarded = other.entries.flatMap(({ changed }) => changed).filter((key) => !usesFile || changesOf(key) === 1 || !before.has(key));
