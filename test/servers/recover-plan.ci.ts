@@ -10,6 +10,7 @@ import { openCluster } from '../../src/production/recover/index.ts';
 import { forceNewCluster } from '../../tools/drills/recover/etcd-scenes.ts';
 import { EtcdServer, etcdProgram } from '../../tools/drills/table/etcd-servers.ts';
 import { HOST, leader, member, missingForPatroni, request } from '../../tools/drills/table/patroni-servers.ts';
+import { PostgresServer } from '../../tools/drills/table/postgres-servers.ts';
 import { type RedisServer, redisProgram, SENTINEL_PASSWORD } from '../../tools/drills/table/redis-servers.ts';
 import { hasPostgres } from '../support/own-postgres.ts';
 import { splitPostgres, stageOfTest } from '../support/split-postgres.ts';
@@ -169,6 +170,17 @@ describe.skipIf(!hasPostgres)('the plan for PostgreSQL (needs PostgreSQL)', { ti
     const latestMs = Date.parse((await planOf(addresses)).sides[1]?.data.latestWrite ?? '');
     expect(latestMs).toBeGreaterThanOrEqual(startMs);
     expect(latestMs).toBeLessThanOrEqual(Date.now());
+  });
+
+  it('suspects a primary that was started from an older backup of the other primary', async () => {
+    const live = await PostgresServer.primary(stageOfTest());
+    const restored = await live.standby();
+    await restored.stop();
+    await live.sql('CREATE TABLE orders AS SELECT generate_series(1, 10000) AS id');
+    rmSync(`${restored.data}/standby.signal`);
+    await restored.start();
+    const { sides } = await planOf(`${live.address('postgres')} ${restored.address('postgres')}`);
+    expect(sides).toMatchObject([{ doubt: null }, { doubt: expect.stringContaining('without a known fork') }]);
   });
 
   it('refuses to give a loopback address to a loser behind a tunnel', async () => {

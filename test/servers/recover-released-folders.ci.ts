@@ -98,6 +98,7 @@ describe.skipIf(missingFor('postgres').length > 0)('a PostgreSQL recovery of rel
 
 describe('reapply of a recovery of release 46d25837 holds back the account that both sides wrote, and puts back the other', () => {
   const result = { transactions: { applied: 1, earlier: 0, skipped: 1, busy: 0 }, notPutBack: { transactions: { conflict: 1 } } };
+  const filtered = { transactions: { applied: 0, excluded: 1 } };
 
   it.skipIf(redisProgram === null)('in Redis (needs redis-server)', async () => {
     const stage = stageOfTest();
@@ -107,6 +108,7 @@ describe('reapply of a recovery of release 46d25837 holds back the account that 
     await client.mset({ 'account:71:v1': 'opened', 'account:82:v1': 'opened', 'account:71:closed': 'yes' });
     await adoptRedisWinner(folder, winner);
 
+    expect(await reapply(folder, `redis://${nodeOf(winner)}`, '--same-cluster', '--except', 'account:82:*')).toMatchObject(filtered);
     expect(await reapply(folder, `redis://${nodeOf(winner)}`, '--same-cluster')).toMatchObject(result);
     expect(await client.mget('account:71:v2', 'account:82:v2')).toEqual([null, 'renamed']);
   });
@@ -121,6 +123,7 @@ describe('reapply of a recovery of release 46d25837 holds back the account that 
     const firstXid = Number(await winner.sql('INSERT INTO events VALUES (71, 2) RETURNING xmin'));
     await adoptPostgresWinner(folder, winner, firstXid);
 
+    expect(await reapply(folder, winner.address('postgres'), '--except', 'events')).toMatchObject({ transactions: { excluded: 2 } });
     expect(await reapply(folder, winner.address('postgres'))).toMatchObject(result);
     expect(await winner.sql("SELECT string_agg(r::text, '' ORDER BY r) FROM events r")).toBe('(71,1)(71,2)(82,5)(82,6)');
   });
