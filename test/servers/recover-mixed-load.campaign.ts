@@ -79,7 +79,7 @@ const postgresShop = (client: pg.Client): Shop => ({
 
 interface Winner {
   reapply(flags: string): Promise<{ readonly code: number | null }>;
-  /** Only orders that are whole. It fails on a part of an order. */
+  /** Returns the complete orders, and fails on a partial order. */
   orders(): Promise<Order[]>;
   /** The locks, the cache and the statistics. */
   rest(): Promise<unknown>;

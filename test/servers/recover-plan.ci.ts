@@ -192,7 +192,7 @@ describe.skipIf(!hasPostgres)('the plan for PostgreSQL (needs PostgreSQL)', { ti
   it('does not stop a loser until its host reaches the winner', async () => {
     const { loser, winner, lightcone } = await splitPostgres([]);
     let isCut = true;
-    // Only `recover` gets through, whose first message has its name.
+    // The tunnel admits only `recover`, which names itself in its startup message.
     const tunnel = await tunnelTo(winner, (bytes) => !isCut || bytes.includes('lightcone'));
     const addresses = `${loser.address('postgres')} postgres://postgres@${nodeOf(tunnel)}?sslmode=disable`;
     const applying = `recover ${addresses} --apply --keep ${nodeOf(tunnel)} --hosts hosts.json --timeout 20s`;
@@ -220,7 +220,7 @@ it.skipIf(etcdProgram === null)('the plan for etcd counts the keys of each side 
 });
 
 it.skipIf(missingForPatroni().length > 0)(
-  'a new recovery names the pause of Patroni that another has left',
+  'a new recovery reports the pause of Patroni that an earlier recovery has left',
   { timeout: 300_000 },
   async () => {
     const stage = stageOfTest();

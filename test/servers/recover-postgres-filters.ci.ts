@@ -44,7 +44,7 @@ describe.skipIf(missingFor('postgres').length > 0)('the filters of reapply on Po
     expect(await values('type', 'repmgr.nodes')).toEqual(['primary']);
   });
 
-  it('--except lifts the numbers and entities of a table, and --only keeps what a write needs', async () => {
+  it('--except ignores conflicts on the ids and entities of a table, and --only still enforces dependencies', async () => {
     const { client, values, reapply } = await recovered(
       [
         `CREATE TABLE visits (id serial PRIMARY KEY); CREATE TABLE carts (${KEY}, quantity int, owner text); CREATE TABLE cache (name text PRIMARY KEY)`,
@@ -71,7 +71,7 @@ describe.skipIf(missingFor('postgres').length > 0)('the filters of reapply on Po
     expect([await values('quantity', 'carts'), await values('id', 'visits')]).toEqual([[1, 500], [1]]);
   });
 
-  it('a transaction that a filter cuts is named and held back, and with --partial each rest comes back once', async () => {
+  it('a transaction that a filter cuts is named and held back, and --partial puts its remainder back once', async () => {
     const order = (name: string, more: string) => `INSERT INTO orders (name, product) VALUES ('${name}', 'tea'); ${more}`;
     const sell = "UPDATE products SET note = (SELECT string_agg(md5(random()::text), '') FROM generate_series(1, 500))";
     const { split, client, values, reapply } = await recovered(

@@ -62,7 +62,7 @@ describe.skipIf(redisProgram === null)('the filters of reapply on Redis (needs r
     expect(await other.mget('next-order', 'order:1', 'ticket:501')).toEqual(['1', 'tea', null]);
   });
 
-  it('a transaction that a filter cuts is named and held back, and with --partial each rest comes back once', async () => {
+  it('a transaction that a filter cuts is named and held back, and --partial puts its remainder back once', async () => {
     const { winner, folder, own, other, fork, recover, reapply } = await redisPair();
     await fork();
     const large = Array.from(

@@ -3,7 +3,7 @@ import { getOrCreate, groupBy } from '../../base/core/index.ts';
 import { type Exclusion, printable, type ReapplyOutcome } from '../../production/recover/index.ts';
 import type { Section } from '../shell/sections.ts';
 
-/** With more patterns that begin with one word, a further word is taken for a name, as in `user:ann:*`. */
+/** If more patterns than this share their first word, they are merged: their next word is probably a name, as in `user:ann:*`. */
 const MOST_VARIANTS = 8;
 const SHOWN_PLACES = 40;
 
@@ -53,7 +53,7 @@ export class PlaceTotals {
     }
   }
 
-  /** The largest first. */
+  /** The totals, largest first. */
   get all(): readonly PlaceTotal[] {
     const families = groupBy([...this.#totals.values()], ({ place }) => (this.#areKeys ? place.replace(/^([a-z\d]*.).+/is, '$1*') : place));
     return [...families]

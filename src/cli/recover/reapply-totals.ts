@@ -4,7 +4,7 @@ import { counted } from '../shell/report.ts';
 
 /** The report file has all groups. */
 const SHOWN_GROUPS = 10;
-/** Reasons that differ only in ids are of one kind. */
+/** Reasons that differ only in ids are counted together. */
 const SHOWN_OF_A_KIND = 2;
 const LONGEST_REASON = 300;
 

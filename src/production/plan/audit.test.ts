@@ -73,7 +73,7 @@ describe('audit', () => {
     ['b', 'c'],
   ] as const;
 
-  it('a plan that shows every point has none open', () => {
+  it('a plan with evidence for every checklist point leaves no point open', () => {
     expect([openPoints({}), openPoints({ nodes: inZones, roundTrips: within })]).toEqual([[], []]);
   });
 

@@ -28,15 +28,15 @@ export interface ChecklistPoint {
   readonly missing: readonly string[];
 }
 
-/** Says why a plan does not show a point, although it breaks none of its rules. */
+/** Returns why a checklist point is unproven although the plan breaks none of the point's rules, or false. */
 type Gap = (plan: Plan) => string | false;
 
-/** The only node in a known place needs no zone. */
+/** A node that is alone in a known region needs no zone. */
 const zonesGap: Gap = (plan) => {
   const { nodes, regions, assumedZones = [] } = plan;
   const isApart = (region: string): boolean => regions.has(region) && nodes.filter((node) => node.region === region).length === 1;
   const open = nodes.filter(({ name, region }) => assumedZones.includes(name) && !isApart(region)).map(({ name }) => name);
-  return open.length > 0 ? `no \`zone\` is given for ${open.join(', ')}` : fatal(plan, 'zone').length > 0 && 'the loss of one stops it';
+  return open.length > 0 ? `no \`zone\` is given for ${open.join(', ')}` : fatal(plan, 'zone').length > 0 && 'losing a zone stops it';
 };
 const distancesGap: Gap = ({ roundTrips, nodes, clients }) =>
   !roundTrips.some(({ between }) => between.every((region) => clients.has(region) || nodes.some((node) => node.region === region))) &&
@@ -65,7 +65,7 @@ const checklist: readonly (readonly [point: string, rules: readonly string[], ga
   ['Nodes that answer inconsistently are detected', ['replicas-uncompared']],
 ];
 
-/** With the `plan` of the findings, a point also stays open if the plan does not show it. */
+/** If `plan` is given, a point also stays open when the plan has no evidence for it. */
 export const checklistOf = (findings: readonly Finding[], plan?: Plan): ChecklistPoint[] =>
   checklist.map(([point, names, gap]) => {
     const broken = findings.filter(({ rule }) => names.includes(rule.name)).map(({ what }) => what);

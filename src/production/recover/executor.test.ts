@@ -184,7 +184,7 @@ describe('a host command', () => {
     expect(readFileSync(join(root, 'runs'), 'utf8')).toBe('x');
   });
 
-  it('gets a login of the recovery only by `inherit`, which a failure points out, and `start` never gets it', async () => {
+  it('a host command gets login variables only through `inherit`, its error suggests that, and `start` never gets them', async () => {
     vi.stubEnv('PGPASSWORD', 'secret');
     onTestFinished(() => void vi.unstubAllEnvs());
     const command = node('process.exit(process.env.PGPASSWORD === undefined ? 4 : 0)')['b:2'].rewind;

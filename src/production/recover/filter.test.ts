@@ -57,7 +57,7 @@ it('a pattern that is invalid or matches nothing is refused', () => {
   expect(() => filter.checkPatterns('key')).toThrow('"locks:*" matches no key');
 });
 
-it('a group of an earlier release is taken or left whole', () => {
+it('a filter includes or excludes a group of an earlier release as a whole', () => {
   const [kept, left] = [{ place: 'a', count: 1 }, { place: 'b', count: 1, leftOutBy: '--only' } as const];
   expect([filterWholeGroup([kept]), filterWholeGroup([left])]).toEqual([null, LEFT_OUT]);
   expect(filterWholeGroup([kept, left])).toContain('cut it in two, because it also wrote b');

@@ -73,7 +73,7 @@ export class Filter {
     this.isPartial = isPartial;
   }
 
-  /** The saved groups were made with the default filter. */
+  /** Whether this is the default filter, with which the saved groups were made. */
   get isDefault(): boolean {
     return this.#only.length + this.#except.length === 0 && !this.isPartial;
   }
@@ -97,7 +97,7 @@ export class Filter {
     );
   }
 
-  /** `names` are those of a table and of the tables above it. A broad pattern, such as `public.*`, does not name a bookkeeping table. */
+  /** `names` has the table and its partition ancestors. A broad pattern, such as `public.*`, does not name a bookkeeping table. */
   exclusionOfTable(names: readonly TableName[]): Exclusion | null {
     const matches = (pattern: Pattern): boolean => names.some((name) => pattern.matchesTable(name));
     return this.#decide(matches, (naming) => {
@@ -113,7 +113,7 @@ export class Filter {
     if (unused !== undefined)
       throw new LightconeError(
         'LC_USAGE',
-        `the pattern ${JSON.stringify(unused.text)} matches no ${what}, so nothing was changed: correct it by the list of the dry run, and give each pattern its own option`,
+        `the pattern ${JSON.stringify(unused.text)} matches no ${what}, so nothing was changed: check it against the dry run's list, and give each pattern its own option`,
       );
   }
 }
@@ -127,7 +127,7 @@ export function countPlaces(writes: Iterable<readonly [place: string, leftOutBy:
 
 export const describeCut = (place: string): string => `${CUT}, because it also wrote ${place}: add --partial to put back the rest`;
 
-/** A save of an earlier release cannot be grouped again, so a filter takes or leaves each of its groups whole. Null: it takes the group. */
+/** A save of an earlier release cannot be grouped again, so each group is filtered whole. Returns why it stays out, or null. */
 export function filterWholeGroup(places: readonly PlaceCount[]): string | null {
   const leftOut = places.find(({ leftOutBy }) => leftOutBy !== undefined);
   if (leftOut === undefined) return null;

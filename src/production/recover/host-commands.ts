@@ -13,7 +13,7 @@ const actions = {
 export type HostAction = keyof typeof actions;
 export type HostCommands = { readonly [node: string]: { readonly [field in HostAction | 'inherit']?: readonly string[] } };
 
-/** The variables with which `recover` logs in. A program would prefer them to its own password file. */
+/** The login variables of `recover`. In a host command, they would override the program's own password file. */
 const LOGINS = /^(PGPASSWORD|PGPASSFILE|REDISCLI_AUTH|REDIS_SENTINEL_PASSWORD|ETCDCTL_USER|ETCDCTL_PASSWORD|PATRONI_RESTAPI_PASSWORD)$/;
 
 /** The variables that a command does not get. A started server gets no login, because it would use that for replication. */
@@ -25,7 +25,7 @@ export const withheldFrom = ({ inherit = [] }: HostCommands[string], action?: Ho
 export const adviseInherit = (hosts: HostCommands, nodes: readonly string[]): readonly string[] =>
   nodes.flatMap((node) => {
     const names = hosts[node] === undefined ? '' : withheldFrom(hosts[node]).join(', ');
-    return names === '' ? [] : [`the commands of ${node} do not get ${names}: if they need that, add \`inherit: [${names}]\` beside them`];
+    return names === '' ? [] : [`the commands of ${node} do not get ${names}: if needed, add \`inherit: [${names}]\` beside them`];
   });
 
 /** Whether the resync uses the address by which the winner was named. */
@@ -39,7 +39,7 @@ const PLACEHOLDER = /(?<!\$)\{([A-Za-z]+)\}/g;
 
 const command = (description: string): JsonSchema => ({ type: 'array', minItems: 1, items: { type: 'string' }, description });
 
-const inherit = 'the variables with the logins of `recover` that the commands get too, such as PGPASSWORD';
+const inherit = 'the login variables of `recover` that the commands inherit, such as PGPASSWORD';
 const schema: JsonSchema = {
   type: 'object',
   properties: {

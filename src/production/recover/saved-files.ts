@@ -51,7 +51,7 @@ export function fileNameOf(name: string): string {
 }
 
 export class FileWriter {
-  /** The bytes that it has been given. */
+  /** The number of bytes written so far, including buffered bytes. */
   length = 0;
   readonly #path: string;
   readonly #fd: number;

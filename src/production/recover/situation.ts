@@ -12,7 +12,7 @@ export interface SideData {
   readonly unit: 'keys' | 'bytes';
   /** A time in ISO 8601, by the server's clock, or `before the fork`. */
   readonly latestWrite: string | null;
-  /** A sign of lost data that only this system has, in words that follow the server's name. */
+  /** A system-specific sign of lost data, as a phrase that follows the server's name. */
   readonly signOfLoss?: string;
 }
 
@@ -32,7 +32,7 @@ export interface Side {
   readonly history: string;
   /** Where it parted from each other side. Null: that is not known. */
   readonly forks: { readonly [node: string]: Fork | null };
-  /** The plan of an earlier release lacks it. */
+  /** Missing in plans of an earlier release. */
   readonly data?: SideData;
 }
 
@@ -44,7 +44,7 @@ export interface Evidence {
 
 export interface Situation {
   readonly sides: readonly Side[];
-  /** The weightiest first. It is empty if nothing tells the sides apart. */
+  /** The strongest evidence comes first. Empty if nothing tells the sides apart. */
   readonly evidence: readonly Evidence[];
 }
 
@@ -151,13 +151,13 @@ export const amountOf = ({ data }: Side): string =>
     ? 'an unknown amount of data'
     : `${data.amount.toLocaleString('en')} ${data.unit.slice(0, data.amount === 1 ? -1 : undefined)}`;
 
-/** Why a side may have lost its data, or null. Nothing tells a loss from the other side's growth, so both count. */
+/** Why a side may have lost its data, or null. Growth of the other side looks like a loss, so it counts too. */
 export function doubtAbout({ data }: Side, sides: readonly Side[]): string | null {
   const larger = sides.find((other) => (other.data?.amount ?? 0) > 2 * (data?.amount ?? Number.POSITIVE_INFINITY));
   return larger === undefined ? (data?.signOfLoss ?? null) : `holds less than half as much as ${larger.node}`;
 }
 
-/** The side with the weightiest evidence. If that may have lost its data, weaker evidence does not decide either. */
+/** The side with the strongest evidence. If that side may have lost data, no side is proposed. */
 export const proposalOf = ({ sides, evidence }: Situation): string | null =>
   sides.find((side) => side.node === evidence[0]?.node && doubtAbout(side, sides) === null)?.node ?? null;
 
@@ -167,7 +167,7 @@ export function bestBy(sides: readonly Side[], score: (side: Side) => number, re
   return first === undefined || second === undefined || score(first) === score(second) ? [] : [{ node: first.node, reason }];
 }
 
-/** A primary that the Sentinels have deposed still commits, and a session may override a setting. So the reasons are quoted. */
+/** Quotes why the other primaries take no writes, because a session may override a setting. A deposed primary still commits. */
 function commitEvidence({ servers }: ReplicationGraph, leading: readonly Side[]): readonly Evidence[] {
   const primaries = servers.filter(isAnswering).filter(({ node }) => leading.some((side) => side.node === node));
   const reasons = primaries.flatMap(({ node, commit, view }) =>

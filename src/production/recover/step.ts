@@ -181,7 +181,7 @@ export interface RecoverableCluster {
   /** `HOST:PORT` of every address. */
   readonly nodes: readonly string[];
   look(): Promise<ReplicationGraph>;
-  /** The automation, if `look` does not ask it. */
+  /** Polls the failover manager, for systems whose `look` does not include it. */
   lookAtAutomation?(): Promise<ReplicationGraph>;
   /** Only reads. Throws LC_RECOVERY if there is nothing to recover, or if the sides are unclear. */
   assess(graph: ReplicationGraph): Promise<Assessment>;

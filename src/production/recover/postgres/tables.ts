@@ -163,7 +163,7 @@ export const sqlNameOf = ({ schema, name }: Pick<Table, 'schema' | 'name'>): str
 export const sourceOf = (table: Table): string => `${table.isPartitioned ? '' : 'ONLY '}${sqlNameOf(table)}`;
 export const labelOf = ({ schema, name }: Table): string => `${schema}.${name}`;
 
-/** The names by which a filter may match a table. The first is that of its root, and the others are of itself and the tables between. */
+/** The names by which a filter may match a table: first its root table, and then the table itself and its other ancestors. */
 export const namesOfTable = (database: string, table: Table, all: ReadonlyMap<number, Table>): readonly TableName[] =>
   [table.root, ...table.within].map((oid) => all.get(oid) ?? table).map(({ schema, name }) => [database, schema, name]);
 

@@ -148,7 +148,7 @@ class RedisCluster implements RecoverableCluster {
     const now = amountOf({ ...winnerOf(plan), data: { amount: winner.view.stored?.keys ?? null, unit: 'keys', latestWrite: null } });
     if (this.#options.acceptedRestart !== restart)
       throw refusal(
-        `${plan.keep} has restarted during the recovery, and holds ${now}, where the plan found ${amountOf(winnerOf(plan))}: restore its data if they are lost, or add --accept-restart ${restart} to give every server what it holds now`,
+        `${plan.keep} has restarted during the recovery, and holds ${now}, where the plan found ${amountOf(winnerOf(plan))}: restore its data if any were lost, or add --accept-restart ${restart} to give every server what it holds now`,
       );
     const sides = plan.sides.map((side) => (side.node === plan.keep ? { ...side, history: historyOf(winner), position: 0 } : side));
     return changeAmongPrimaries({ ...plan, sides }, graph, saved);

@@ -20,7 +20,7 @@ const WAITED = `${UNACKNOWLEDGED}: a client blocked in WAIT or WAITAOF after it,
 
 export interface Evidence {
   readonly keys: readonly GroupKey[];
-  /** Where a command may have run if the backlog does not show its database. */
+  /** The databases in which a command may have run if the backlog does not name its database. */
   readonly databases: readonly number[];
   readonly allocations: readonly Allocation[];
   readonly winnerEntities: readonly EntityWrite[];
@@ -53,14 +53,14 @@ export async function* readTransactions(path: string): AsyncGenerator<Transactio
   if (writes.length > 0) yield writes;
 }
 
-/** A lock that its owner has since released at the winner, or a marker whose effect is held back, looks like any other such key. */
+/** Whether the loser created the key with NX or a TTL. It may be a lock that was since released, or a marker of held-back work. */
 export const isClaim = ({ loser, winner, wasDeleted, wasSetIfAbsent }: Partial<GroupKey>): boolean =>
   loser !== undefined &&
   loser.type !== 'none' &&
   (loser.deadline > 0 || wasSetIfAbsent === true) &&
   (winner?.type === 'none' || wasDeleted === true);
 
-/** Whether the ids that a left-out key gave out still hold back the writes that contain them. A key that expires gives out ids only by counting. */
+/** Whether a left-out key still holds back the writes that contain its ids. A key with a TTL issues ids only if it is a counter. */
 const isStillNeeded = ({ leftOutBy, hadDeadline, wasIncremented }: GroupKey): boolean =>
   (leftOutBy === '--only' || leftOutBy === 'claim') && (hadDeadline !== true || wasIncremented === true);
 

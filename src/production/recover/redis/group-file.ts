@@ -53,7 +53,7 @@ export interface SavedGroup {
   readonly places?: readonly PlaceCount[];
   /** The transactions that also wrote a key which is left out. */
   readonly cut?: readonly number[] | undefined;
-  /** The bits that it sets in the winner's marker. Before format 3, its number is its only bit. */
+  /** The bits that the group sets in the winner's marker. Before format 3, it sets one bit, at the group's number. */
   readonly bits: readonly number[];
 }
 

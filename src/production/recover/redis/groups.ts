@@ -22,7 +22,7 @@ export interface GroupKey extends Place {
   /** Whether the last command was SETNX or SET NX. The backlog drops NX from a SET with a deadline. */
   wasSetIfAbsent?: boolean;
   leftOutBy?: Exclusion | null;
-  /** Its bit in the winner's marker. It is the same under every filter. */
+  /** The key's bit in the winner's marker, which is the same under every filter. */
   bit?: number;
   /** Where the commands that build its last value begin and end in the file of values. */
   values?: readonly [from: number, to: number] | undefined;
@@ -88,7 +88,7 @@ export class Groups {
   readonly #databases: readonly number[];
   readonly #keys: Map<string, GroupKey>;
   readonly #firstWriters = new Map<GroupKey, number>();
-  /** By transaction, one of its left-out keys. */
+  /** Maps a transaction to one of its left-out keys. */
   readonly #leftOutKeys = new Map<number, GroupKey>();
   readonly #withChosenKeys = new Set<number>();
   readonly #sources = new Map<GroupKey, Group>();
@@ -182,7 +182,7 @@ export class Groups {
     return this.#keys.get(idOf(place));
   }
 
-  /** Gives each of these left-out keys a held group without transactions, which the writes with its ids then need. */
+  /** Creates an empty, held-back group for each left-out key, so that writes with the key's ids can depend on that group. */
   addSources(keys: readonly GroupKey[]): readonly Group[] {
     return keys.map((key) =>
       getOrCreate(this.#sources, key, () => ({ number: 0, transactions: [], keys: [key], writes: 0, reason: LEFT_OUT })),

@@ -164,7 +164,7 @@ class Findings {
     ];
   }
 
-  /** No command tries a connection without harm: MIGRATE writes at its target, and REPLICAOF ends the history that has the fork. */
+  /** No command can test a connection safely: MIGRATE writes at its target, and REPLICAOF ends the history that has the fork. */
   async #addressObstacles(server: Server, winner: Server): Promise<readonly string[]> {
     const command = this.#survey.hosts[server.node]?.replace?.join(' ');
     if (command?.includes('{keepHost}') === false) return [];
@@ -207,7 +207,7 @@ class Findings {
   }
 }
 
-/** Redis keeps no time of a write. A primary that was never promoted, and whose history no other side continues, began it at a start. */
+/** Redis keeps no time of a write. A primary with no promotion and no shared history began its history when it started. */
 export async function readData(server: Server, side: Side): Promise<SideData> {
   const info = await server.info();
   const amount = databasesIn(info).reduce((sum, database) => sum + Number(/keys=(\d+)/.exec(info[`db${database}`] ?? '')?.[1]), 0);

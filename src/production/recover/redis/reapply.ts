@@ -130,7 +130,7 @@ interface Prepared {
   readonly node: string;
   readonly path: string;
   readonly version: number;
-  /** Null: the groups of the file hold. */
+  /** The groups under the filter, or null if the saved groups apply unchanged. */
   readonly regrouped: readonly SavedGroup[] | null;
   readonly writes: WinnerWrites;
   readonly applied: AppliedGroups;
@@ -146,7 +146,7 @@ function prepare(request: ReapplyRequest, server: Server, link: Link, node: stri
     ]);
     await checkCluster(request, server, header, marker !== null);
     const writes = new WinnerWrites(server, header.position, markerOf(header.id), filter);
-    // The checkpoints serve every later filter, so they cover all keys.
+    // A later run may use another filter, so the checkpoints cover all keys.
     const evidence = version < 3 ? null : readEvidence<Evidence>(join(dirname(path), EVIDENCE_FILE));
     if (evidence === null) for await (const { keys } of reader.groups()) writes.track(keys);
     else writes.track(evidence.keys);

@@ -143,7 +143,7 @@ async function examineKeys(
   return { allocations, winnerEntities, doubt };
 }
 
-/** The number of a group is also the bit of its first key, by which `reapply.resp` finds the groups that it needs. */
+/** A group's first key gets the group's number as its bit, because `reapply.resp` checks dependencies by group number. */
 function assignBits(groups: readonly Group[], keys: readonly GroupKey[]): void {
   let last = groups.reduce((highest, { number }) => Math.max(highest, number), 0);
   for (const {

@@ -28,7 +28,7 @@ export interface Checkpoint {
   /** The keys that were first seen since the previous checkpoint. */
   readonly written: readonly (readonly [keyHash: number, database: number | null])[];
   readonly entityWrites?: readonly EntityWrite[];
-  /** Only from an earlier release. */
+  /** Only an earlier release wrote this field. */
   readonly entities?: readonly string[];
 }
 

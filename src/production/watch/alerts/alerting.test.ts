@@ -175,7 +175,7 @@ it('a rule with the label `cluster` fires for that cluster only', async () => {
   expect(receiver.messages).toEqual(['0: +orders']);
 });
 
-describe('one incident is one page', () => {
+describe('an incident pages only once', () => {
   const burning = (window: string) => ({ name: 'error_budget_burn', labels: { window }, value: 20 });
   const ticket = (kind: Trouble['kind'], node: string): Trouble => trouble(START_MS, { kind, severity: 'ticket', nodes: [node] });
   const lost = trouble(START_MS, { kind: 'lost-write', nodes: ['a'] });

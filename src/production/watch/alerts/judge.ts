@@ -12,11 +12,11 @@ import { type AlertRule, type Match, matches } from './rule.ts';
 /** So long without the trouble, and it is over. */
 export const KEEP_MS = 60_000;
 
-/** These are computed from past polls, and so outlast their cause. */
+/** Alerts that are computed from past polls, and so outlast their cause. */
 const AFTER_EFFECTS = ['lost-write', 'spreading-inconsistency', 'late-writes'];
 const OF_LOSS = [...AFTER_EFFECTS, 'stale-information', 'replica-diverged', 'replica-detached'];
 const OF_SPLIT_BRAIN = [...OF_LOSS, 'contradiction', 'second-primary', 'partition', 'degraded'];
-/** By the name of a page, the alerts that it explains. An outage is never among them, because it needs another action. */
+/** Maps a paging alert to the alerts that it inhibits. An outage is never inhibited, because it needs a different response. */
 const symptoms = new Map(Object.entries({ 'split-brain': OF_SPLIT_BRAIN, 'lost-write': OF_LOSS, 'late-writes': ['late-writes'] }));
 
 interface Known {
@@ -26,7 +26,7 @@ interface Known {
   readonly fires: boolean;
   /** An earlier process raised it, and this one has not found its trouble yet. */
   readonly isResumed?: boolean;
-  /** It is the after-effect of an incident that has paged, and so is only a ticket. */
+  /** Whether the alert is an after-effect of an incident that has already paged. It is then only a ticket. */
   readonly isAfterEffect?: boolean;
 }
 
@@ -79,7 +79,7 @@ export class AlertJudge {
     }
   }
 
-  /** One incident is one page: a symptom waits until its cause is over. Lost writes never wait, and page if the graph shows the loss. */
+  /** Pages once per incident: a symptom waits until its cause ends. Lost writes never wait, and page if the graph shows the loss. */
   #matched(rule: AlertRule, { sinceMs, ...said }: Match, observation: Observation, silences: readonly AlertSilence[]): readonly Alert[] {
     const { cluster, atMs, finding } = observation;
     const key = keyOf({ name: rule.name, cluster, labels: said.labels });

@@ -28,7 +28,7 @@ const receiverSchema: JsonSchema = {
 
 const silenceSchema: JsonSchema = {
   type: 'object',
-  description: 'alerts that fit all of its fields; `until` alone is refused',
+  description: 'mutes the alerts that match all of its fields; `until` alone is refused',
   properties: {
     alert: text('the name of the alert, such as split-brain'),
     cluster: text('the name of the cluster'),

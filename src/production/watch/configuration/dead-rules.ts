@@ -25,7 +25,7 @@ export function withLiveRules(configuration: WatchConfiguration, source: string)
     for (const [label, value] of Object.entries(labels)) {
       if (label === 'node' ? !OF_NODE.test(measure) : !LABELS.includes(label)) refuse(`${measure} has no label "${label}"`);
       const known = label === 'cluster' ? clusters.map((cluster) => cluster.name) : values.get(label);
-      if (known?.includes(value) === false) refuse(`the ${label} "${value}" is none of ${known.join(', ')}`);
+      if (known?.includes(value) === false) refuse(`the ${label} "${value}" is not one of ${known.join(', ')}`);
     }
     if (below <= 0 && over === undefined) refuse(`${measure} is never below ${below}`);
     if (below <= 0 && Number(over) >= 1 && AT_MOST_ONE.test(measure)) refuse(`${measure} is never above ${over}`);

@@ -17,7 +17,7 @@ export const PAUSE_KEY = 'lightcone_recover';
 /** In words that follow the server's name. */
 export const FENCED = 'is fenced by `lightcone recover`';
 
-/** `what` follows the server's name. `remedy` ends it by hand, which with two primaries would reopen or erase one side. */
+/** `what` follows the server's name. `remedy` ends the fence or pause by hand; with two primaries, it would reopen or erase a side. */
 export const leftover = (what: string, remedy: string): ReportedFault => ({
   state: 'degraded',
   isLeftover: true,

@@ -97,7 +97,7 @@ export interface ReportedFault {
   readonly state: 'cannot-write' | 'contradiction' | 'diverged' | 'disagreement' | 'degraded';
   /** In words that follow the server's name. They must not change from one observation to the next. */
   readonly reason: string;
-  /** It is a fence or a pause of `lightcone recover`. */
+  /** Whether the fault is a fence or a pause that `lightcone recover` has set. */
   readonly isLeftover?: boolean;
 }
 

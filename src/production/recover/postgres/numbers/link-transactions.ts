@@ -20,7 +20,7 @@ export interface SharedNumbers {
   /** The oid of the loser's sequence. */
   readonly sequence: number;
   readonly name: string;
-  /** The oids of the tables that draw from it. */
+  /** The oids of the tables that take values from the sequence. */
   readonly usedBy: readonly number[];
   readonly ranges: readonly Range[];
   /** Earlier transactions cannot have got these numbers. */
@@ -33,7 +33,7 @@ export interface LinkedDatabase {
   /** For each change, the number of its transaction. */
   readonly writers: Int32Array;
   readonly dependencies: Dependencies;
-  /** These three are by the oid of a table. Only a table whose ids count has identifiers. */
+  /** The three maps are keyed by table oid. `identifiers` has only the tables whose ids still matter under the filter. */
   readonly tables: ReadonlyMap<number, Table>;
   readonly exclusions: ReadonlyMap<number, Exclusion>;
   readonly identifiers: ReadonlyMap<number, TableIdentifiers>;

@@ -10,7 +10,7 @@ import { Spool } from '../rows/spool.ts';
 import { namesOfTable, sqlNameOf, type Table } from '../tables.ts';
 import { CHANGES_FILE, GROUPS_FILE, groupsIn, ROWS_FILE, type SavedFile, type SavedGroup, type SavedRow } from './saved-groups.ts';
 
-/** Within the folder of the recovery. */
+/** Relative to the folder of the recovery. */
 export const SCRATCH_FOLDER = 'filtered';
 
 /** Makes the groups again, and writes them to scratch files. Returns `saved` with those files in place of the saved ones. */
@@ -46,7 +46,7 @@ export async function regroup(request: ReapplyRequest, evidencePath: string, sav
   }
 }
 
-/** The groups of an earlier format, each taken or left whole. `current` are the winner's tables, which show the partitions. */
+/** Filters the groups of an earlier format, each as a whole. `current` are the winner's tables, which show the partitions. */
 export async function filterEarlierGroups(
   file: SavedFile,
   filter: Filter,

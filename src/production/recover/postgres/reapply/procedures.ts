@@ -18,7 +18,7 @@ const [UNFIT, BUSY, ROLLED_BACK] = ['LC001', 'LC002', 'LC003'];
 const ATTEMPTS = 6;
 /** A client waits at most for one lock timeout and one interval between two looks for waiters. */
 const [LOCK_TIMEOUT, LOOK_INTERVAL] = ['40ms', '15ms'];
-/** The ledger begins with the id of the save. A byte for each saved row follows, so the ledger holds under every filter. A second ledger has each group's transaction id. */
+/** The ledger has the save's id, then a byte per saved row, so it is valid under any filter. A second ledger has each group's xid. */
 const [ID_BYTES, XID_BYTES] = [16, 8];
 const LEDGER_COMMENT = 'lightcone recover: the saved transactions that were put back';
 

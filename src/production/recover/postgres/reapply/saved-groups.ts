@@ -40,7 +40,7 @@ export interface SavedGroup {
   readonly conflict: string | null;
   /** Whether a reapply tries it: it has no conflict. Earlier releases also tried a group in conflict with a constraint. */
   readonly isTried: boolean;
-  /** Its bytes in the winner's ledger, as pairs of a start and a length. Before format 4, its number is its only byte. */
+  /** The group's bytes in the winner's ledger, as (start, length) pairs. Before format 4, it has one byte, at the group's number. */
   readonly slots?: readonly number[];
   readonly places?: readonly PlaceCount[];
   /** The transactions that also wrote a table which is left out. */

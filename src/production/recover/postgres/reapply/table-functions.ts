@@ -276,7 +276,7 @@ const dispatcher = (verb: string, numbers: readonly number[]): string =>
   `CREATE FUNCTION pg_temp.lightcone_${verb}(int, text[], text[], xid, tid) RETURNS text LANGUAGE plpgsql AS $$ BEGIN
 ${numbers.map((number) => `  IF $1 = ${number} THEN RETURN pg_temp.lightcone_${verb}_${number}($2, $3, $4, $5); END IF;\n`).join('')}END $$;\n`;
 
-/** The functions of the saved tables, which are numbered from 1, and the scans of `all` the winner's tables that the filter takes. */
+/** Returns the SQL functions of the saved tables (numbered from 1), and the scans of the winner's tables that pass the filter. */
 export function tableFunctions(
   { database, tables: saved, winner: state }: SavedDatabase,
   all: ReadonlyMap<number, Table>,

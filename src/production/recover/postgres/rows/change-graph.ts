@@ -24,7 +24,7 @@ export const INSERTED = ORDER.indexOf('inserted');
 export interface ResolvedChanges {
   /** For each change, the number of its transaction. */
   readonly writers: Int32Array;
-  /** The place in `ORDER`. */
+  /** For each change, the index of its kind in `ORDER`. */
   readonly kinds: Uint8Array;
   /** Among changes of one kind that go together, the one with the lower rank is applied first. Null: they keep their order. */
   readonly ranks: Int32Array | null;

@@ -44,7 +44,7 @@ export interface Spooled {
   readonly members: readonly number[];
   /** The loser's tables that have changes. */
   readonly tables: ReadonlyMap<Table, ColumnSurvey>;
-  /** Of every table. */
+  /** The evidence of every table. */
   readonly evidence: readonly TableEvidence[];
 }
 
@@ -56,7 +56,7 @@ export class DatabaseChanges {
   readonly #isMember: Uint8Array;
   readonly #changed = new Map<Table, ColumnSurvey>();
   readonly #entities: Entities;
-  /** Of the table that is being compared. */
+  /** The writers and row locks of the table that is being compared. */
   #found = { writers: new Set<number>(), locks: new Dependencies() };
   /** The entities that the loser wrote, and a writer of each. */
   readonly #written = { entities: new IdentifierIndex(), writers: [] as number[] };

@@ -15,7 +15,7 @@ import type { Spool } from './spool.ts';
 
 export interface TableEvidence {
   readonly table: Table;
-  /** Its files and those of its TOAST table, under which the log of transactions has its conflicts. */
+  /** The files of the table and of its TOAST table. The transaction log records the table's conflicts under these names. */
   readonly files: readonly string[];
   readonly writers: readonly number[];
   /** Transactions that locked a row, and the writers of those rows. */
@@ -29,7 +29,7 @@ export interface DatabaseEvidence {
   readonly oid: string;
   readonly saved: SavedDatabase;
   readonly members: readonly number[];
-  /** Those with changes are in the order of `saved.tables`. */
+  /** The tables that have changes are in the order of `saved.tables`. */
   readonly tables: readonly TableEvidence[];
   readonly changes: ResolvedChanges;
   readonly offsets: Float64Array;
@@ -52,7 +52,7 @@ export interface FilteredDatabase extends LinkedDatabase {
 
 const isIgnored = (exclusion: Exclusion | null | undefined): boolean => exclusion != null && exclusion !== '--only';
 
-/** Holds the transactions that the filter leaves out or cuts. Returns the latter. */
+/** Holds back the transactions that the filter leaves out, wholly or in part. Returns those left out in part. */
 function holdFiltered(
   { tables }: DatabaseEvidence,
   exclusions: LinkedDatabase['exclusions'],
@@ -69,7 +69,7 @@ function holdFiltered(
   return cut;
 }
 
-/** A left-out row needs nothing. It is needed only if it is new, because the winner's constraints are checked in any case. */
+/** Drops the dependencies of left-out rows, and holds back what needs a new left-out row. The winner's constraints check the rest. */
 function filterNeeds({ tables, changes }: DatabaseEvidence, exclusions: LinkedDatabase['exclusions'], all: Transactions): Needs {
   const leftOut = new Array<Table | undefined>(exclusions.size === 0 ? 0 : changes.writers.length);
   for (const { table, changes: range } of tables) if (exclusions.has(table.oid)) leftOut.fill(table, ...range);
@@ -100,7 +100,7 @@ function filterDatabase(
   const dependencies = new Dependencies();
   for (const { table, locks, writers } of evidence.tables) {
     if (!exclusions.has(table.oid)) for (const [i, locker] of locks.from.entries()) dependencies.add(locker, locks.to[i] as number);
-    // A migration that began with no change of the schema may have begun with any transaction.
+    // If the migration log was written before any schema change, any transaction may belong to the migration.
     if (isMigrationLog(table) && !isIgnored(exclusions.get(table.oid)) && writers.some((writer) => writer < all.firstMigration))
       all.firstMigration = 0;
   }

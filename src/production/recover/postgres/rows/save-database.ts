@@ -231,7 +231,7 @@ export async function compareDatabase(saving: Saving, name: string): Promise<voi
     }
 }
 
-/** Without the WAL, each database has one transaction of its own, which stands for the unknown ones. */
+/** Without the WAL, each database gets one placeholder transaction for all of its unknown transactions. */
 export async function saveDatabases(saving: Saving): Promise<void> {
   const { context, pending, folder } = saving;
   if ((await saving.histories()) === null)

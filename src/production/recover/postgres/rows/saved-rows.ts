@@ -74,7 +74,7 @@ export function titleOf(database: string, { group, transactions, committedAt }: 
   return `Group ${group} of ${database}: ${transactions.length === 0 ? 'unknown transactions' : names}${time}`;
 }
 
-/** Only a save has the last two. */
+/** The output files for the groups. Only a save writes the optional files. */
 export interface GroupFiles {
   readonly groups: FileWriter;
   readonly rows: FileWriter;
@@ -82,7 +82,7 @@ export interface GroupFiles {
   readonly tally?: Tally;
 }
 
-/** Numbers the changes by their transactions, so that the numbers are the same under every filter, and a group has few runs of them. */
+/** Numbers the changes in transaction order, so that the numbers are the same under every filter, and a group has few ranges. */
 function numberSlots(writers: Int32Array): Int32Array {
   const slots = new Int32Array(writers.length);
   const order = writers.map((_, i) => i).sort((a, b) => (writers[a] as number) - (writers[b] as number) || a - b);
@@ -106,7 +106,7 @@ export class GroupWriter {
   readonly #files: GroupFiles;
   readonly #progress: (text: string) => void;
   readonly #sql: GroupSql | undefined;
-  /** The tables with changes, in the order of those. The SQL file numbers them from 1. */
+  /** The changed tables, in the order of their changes. The SQL file numbers them from 1. */
   readonly #tables: readonly TableEvidence[];
   readonly #slots: Int32Array;
   #rows = 0;
@@ -140,7 +140,7 @@ export class GroupWriter {
       Array.from(group.changes, tableOf).map((table) => [labelOf(tables.get(table.root) ?? table), exclusions.get(table.oid) ?? null]),
     );
     const changes = group.hold === null ? group.changes.filter((change) => !exclusions.has(tableOf(change).oid)) : group.changes;
-    // A group whose rows have all been overwritten takes a byte after those of the rows.
+    // A group whose rows have all been overwritten gets its own ledger byte, after the rows' bytes.
     const slots =
       changes.length === 0
         ? [this.#slots.length + (group.transactions[0] as number), 1]

@@ -13,7 +13,7 @@ export interface TransactionLog {
   readonly timesMs: readonly number[];
   readonly databases: readonly number[];
   readonly firstMigration: number;
-  /** Three numbers each: a transaction, the other transaction or the reason, and the file. Reasons and files are places in `texts`. */
+  /** Triples: (transaction, other transaction, file) or (transaction, reason, file). Reasons and files are indexes into `texts`. */
   readonly joins: Int32Array;
   readonly holds: Int32Array;
   readonly texts: readonly string[];
@@ -49,7 +49,7 @@ export class Transactions {
   /** By id, also that of a subtransaction, the number plus one. */
   readonly #numbers = new Map<number, Uint32Array>();
 
-  /** The same transactions, without their joins and holds. */
+  /** Restores the transactions of a log, without their joins and holds. */
   static from({ xids, timesMs, databases, firstMigration }: TransactionLog): Transactions {
     const transactions = new Transactions();
     for (const [i, xid] of xids.entries()) transactions.add(String(databases[i]), [xid], timesMs[i] as number);
@@ -149,14 +149,14 @@ export class Transactions {
     return at;
   }
 
-  /** `file` is that of the table whose rows join them. */
+  /** `file` identifies the table whose rows join the two transactions. */
   join(a: number, b: number, file = ''): void {
     if (a !== b) this.#append(this.#log.joins, a, b, this.#numberOfText(file));
     const [first, second] = [this.rootOf(a), this.rootOf(b)];
     this.#parents[Math.max(first, second)] = Math.min(first, second);
   }
 
-  /** The first reason stays. `file` is that of the table which the reason is about. */
+  /** The first reason stays. `file` identifies the table that the reason is about. */
   hold(number: number, reason: string, file = ''): void {
     this.#append(this.#log.holds, number, this.#numberOfText(reason), this.#numberOfText(file));
     this.#holds[number] ??= this.#texts[this.#numberOfText(reason)] as string;

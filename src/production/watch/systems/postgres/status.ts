@@ -78,7 +78,7 @@ export interface Status {
   readonly delayMs: number;
   readonly senders: readonly Sender[];
   readonly logicalSlots: readonly string[];
-  /** By slot, the position beyond which it holds WAL back. Failover managers advance a standby's unused slots only now and then. */
+  /** Per slot, the WAL position at which the slot counts as lagging. Failover managers seldom advance a standby's unused slots. */
   readonly slotLimits?: { readonly [slot: string]: number } | null;
   readonly subscriptions: readonly Subscription[];
   readonly synchronousNames: string;

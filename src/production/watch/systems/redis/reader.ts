@@ -112,7 +112,7 @@ export class RedisReader {
     }
   }
 
-  /** Adds what keeps Sentinel from changing the server's role. Commands are renamed only at a start, so they are seldom read. */
+  /** Reports missing commands that Sentinel needs for a failover. Commands are renamed only at startup, so the check runs rarely. */
   async #withFailoverCommands(reading: Reading): Promise<Reading> {
     const key = `${reading.info.run_id} ${Math.floor(performance.now() / NODES_MS)}`;
     if (this.#commands?.key !== key) {

@@ -54,7 +54,7 @@ function whyNoFailover({ primary, replicas, hidesReplicas, hasQuorum }: Service,
   return `could not fail over: ${listed(replicas.map((replica) => `${addressIn(replica)} ${whyNotPromotable(replica, primary)}`).sort())}`;
 }
 
-/** A pause of an earlier release has no mark, but it outlasts every fence. */
+/** An earlier release did not mark its pause. A pause outlasts every fence, so a fenced server suggests a paused Sentinel. */
 function pauseFaults({ name, 'parallel-syncs': syncs }: Fields, servers: readonly View[]): readonly ReportedFault[] {
   const own = Number(syncs) - PAUSE_SYNCS;
   const isMarked = own > 0 && own < 1000;
