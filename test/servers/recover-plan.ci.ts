@@ -52,6 +52,17 @@ async function tunnelTo({ port }: { port: number }, admits = (_firstBytes: Buffe
 }
 
 describe.skipIf(redisProgram === null)('the plan for Redis (needs redis-server)', { timeout: 120_000 }, () => {
+  it('names no side in its command if every side may have lost data', async () => {
+    const { stage, loser: old, winner: promoted, own, fork } = await redisPair();
+    await own.set('order', 'paid');
+    await fork();
+    await old.kill();
+    rmSync(stage.path(`${old.name}/dump.rdb`));
+    await old.start();
+    await old.call('MSET a 1 b 2 c 3');
+    expect(await planOf(`${addressesOf(old, promoted)} --same-cluster`)).toMatchObject({ command: expect.stringContaining('--keep NODE') });
+  });
+
   it.for([
     ['is still empty', 0, false, 'holds less than half as much as'],
     ['has been filled again', 20, false, 'may have begun its history by a restart'],

@@ -64,11 +64,49 @@ describe.skipIf(missingFor('postgres').length > 0)('the filters of reapply on Po
     expect(await reapply('--except visit --apply')).toContain('"visit" matches no table');
     expect(await reapply()).toMatch(/3 transactions would be put back.*both sides gave out, from public.visits_id_seq.*in public.cache/);
     const partly = await reapply('--only carts --only players --only mails --apply');
-    expect(partly).toMatch(/1 transaction put back, 3 skipped, 2 left out.*needs a new row of public.teams.*needs an id from public.teams/);
-    expect(await reapply('--except visits --except cache --apply')).toContain(
-      '4 transactions put back, 1 put back earlier, 0 skipped, 1 left out',
+    expect(partly).toMatch(
+      /0 transactions put back, 4 skipped, 2 left out.*needs a new row of public.teams.*needs an id from public.teams/,
     );
+    expect(await reapply('--except visits --except cache --apply')).toContain('5 transactions put back, 0 skipped, 1 left out');
+    expect(await reapply()).toContain('0 transactions would be put back, 5 put back earlier, 1 skipped');
     expect([await values('quantity', 'carts'), await values('id', 'visits')]).toEqual([[1, 500], [1]]);
+  });
+
+  it('no filter loses a row that changed its partition, or attaches a row to the former owner of a key', async () => {
+    const { values, reapply } = await recovered(
+      [
+        "CREATE TABLE jobs (state text) PARTITION BY LIST (state); CREATE TABLE jobs_open PARTITION OF jobs FOR VALUES IN ('open')",
+        "CREATE TABLE jobs_rest PARTITION OF jobs DEFAULT; INSERT INTO jobs VALUES ('open')",
+        "CREATE TABLE users (name text PRIMARY KEY, mail text UNIQUE); INSERT INTO users VALUES ('ann', 'a'), ('bob', 'b'), ('eve', 'e')",
+        'CREATE TABLE messages (name text REFERENCES users, mail text REFERENCES users (mail))',
+      ],
+      [
+        "UPDATE jobs SET state = 'done'",
+        "DELETE FROM users WHERE name = 'ann'; INSERT INTO users VALUES ('ann', 'a')",
+        "UPDATE users SET mail = NULL WHERE name = 'eve'; UPDATE users SET mail = 'e' WHERE name = 'bob'",
+        "INSERT INTO messages (name) VALUES ('ann')",
+        "INSERT INTO messages (mail) VALUES ('e')",
+      ],
+      [],
+    );
+    expect(await reapply('--except jobs_rest --except users --partial --apply')).toMatch(
+      /0 transactions put back, 3 skipped.*both or neither/,
+    );
+    expect([await values('state', 'jobs'), await values('name', 'messages')]).toEqual([['open'], []]);
+  });
+
+  it('--only still holds back a write that refers to a row which the winner deleted, or that locked a row which it changed', async () => {
+    const { values, reapply } = await recovered(
+      [
+        'CREATE TABLE users (id int PRIMARY KEY); INSERT INTO users VALUES (42); CREATE TABLE addresses (user_id int)',
+        "CREATE TABLE gates (state text); INSERT INTO gates VALUES ('open'); CREATE TABLE entries (name text)",
+      ],
+      ['INSERT INTO addresses VALUES (42)', "SELECT FROM gates FOR UPDATE; INSERT INTO entries VALUES ('ann')"],
+      ['DELETE FROM users', "UPDATE gates SET state = 'shut'"],
+    );
+    expect(await reapply('--only addresses --only entries --apply')).toContain('0 transactions put back, 2 skipped');
+    await reapply('--except gates --apply');
+    expect([await values('user_id', 'addresses'), await values('name', 'entries')]).toEqual([[], ['ann']]);
   });
 
   it('a transaction that a filter cuts is named and held back, and --partial puts its remainder back once', async () => {
@@ -94,7 +132,9 @@ describe.skipIf(missingFor('postgres').length > 0)('the filters of reapply on Po
     expect([await values('name', 'orders'), await values('note', 'products')]).toEqual([['ann', 'bob', 'eve'], ['kept']]);
     await client.query('DELETE FROM gifts');
     expect(await reapply('--only gifts --partial --apply')).toContain('0 transactions put back, 1 put back earlier');
-    expect(await reapply('--apply')).toContain('a run with another filter has put back a part of it');
+    expect(await reapply('--apply')).toMatch(
+      /4 partly put back by a run with another filter.*gifts 0 0 0 0 1 more in groups that are partly back/,
+    );
     await psql(split.winner, split.reapplySql()[0]?.path);
     expect([await values('name', 'gifts'), await values('name', 'mails')]).toEqual([[], []]);
   });

@@ -172,7 +172,7 @@ describe.skipIf(missingFor('postgres').length > 0)('recover reapply (needs Postg
     expect(outcomes('reapply.jsonl')).toEqual(expected(busy, busy, 'applied'));
     await client.query('COMMIT; DELETE FROM names');
     const again = await lightcone(`recover reapply ${folder} --apply --json`);
-    expect([again.code, JSON.parse(again.out).transactions]).toEqual([0, { applied: 1, earlier: 5, skipped: 27, busy: 0 }]);
+    expect([again.code, JSON.parse(again.out).transactions]).toEqual([0, { applied: 1, earlier: 5, skipped: 27, busy: 0, excluded: 0 }]);
     expect(outcomes('reapply.jsonl')).toEqual(
       expected('applied', 'public.seats: another row of the winner has this value of seats_seat_key', 'earlier'),
     );

@@ -1,7 +1,7 @@
 /** `reapply --only`, `--except` and `--partial` on Redis, and what is left out by default. */
 import { describe, expect, it } from 'vitest';
 import { redisProgram } from '../../tools/drills/table/redis-servers.ts';
-import { pipeReapplyFile, redisPair } from '../support/split-redis.ts';
+import { nodeOf, pipeReapplyFile, redisPair } from '../support/split-redis.ts';
 
 const unwrapped = ({ out, err }: { out: string; err: string }) => `${out}${err}`.replace(/\s+/g, ' ');
 
@@ -60,6 +60,35 @@ describe.skipIf(redisProgram === null)('the filters of reapply on Redis (needs r
     expect(unwrapped(await reapply('--only order:* --only note:* --apply'))).toMatch(/1 transaction put back, 1 skipped.*"next-order"/);
     expect(unwrapped(await reapply('--apply'))).toMatch(/2 transactions put back, 1 put back earlier, 1 skipped.*"today"/);
     expect(await other.mget('next-order', 'order:1', 'ticket:501')).toEqual(['1', 'tea', null]);
+  });
+
+  it('--partial divides no command and drops no marker that nobody named, and nothing refers to a record that is left out', async () => {
+    const { own, other, fork, recover, reapply } = await redisPair();
+    await own.pipeline().hset('cart:guest', 'tea', 'one').expire('cart:guest', 3600).sadd('todo', 'mail').set('credits:ann', 500).exec();
+    await fork();
+    await own.pipeline().rename('cart:guest', 'cart:bob').smove('todo', 'cache:doing', 'mail').exec();
+    await own.multi().set('paid:first', 'done', 'EX', 3600, 'NX').incrby('credits:ann', 100).exec();
+    await own.pipeline().set('seen:second', 'busy', 'NX').set('seen:second', 'done').exec();
+    await own.pipeline().hset('order:71001', 'item', 'tea').expire('order:71001', 3600).set('payment:kim', '{"order":71001}').exec();
+    expect((await recover('--apply')).code).toBe(0);
+    const report = unwrapped(await reapply('--except cache:* --partial --apply'));
+    expect(report).toMatch(/0 transactions put back.*take effect twice.*choose both or neither.*name it with --only.*"order:71001"/);
+    expect([await other.exists('cart:guest', 'todo'), await other.exists('seen:second', 'payment:kim')]).toEqual([2, 0]);
+    await reapply('--only * --apply');
+    expect(await other.exists('cart:bob', 'cache:doing', 'paid:first', 'order:71001', 'payment:kim')).toBe(5);
+  });
+
+  it('--only still holds back what refers to a deleted record, accepts ids of an earlier run, and names a denied key', async () => {
+    const { winner, own, other, fork, recover, reapply } = await redisPair('user some on nopass ~order:* ~lightcone:* +@all');
+    await own.set('user:4200', 'ann');
+    await fork();
+    await own.pipeline().set('session:a', '{"user":4200}', 'EX', 3600).set('session:b', '{"page":7700}', 'EX', 3600).exec();
+    await own.pipeline().set('order:9100', 'tea').set('receipt:kim', '{"order":9100}').exec();
+    await other.pipeline().del('user:4200').set('cache:7700', 'page', 'EX', 3600).exec();
+    expect((await recover('--apply')).code).toBe(0);
+    expect((await reapply(`redis://some:x@${nodeOf(winner)} --only session:*`)).err).toContain('may not write "session:b"');
+    for (const pattern of ['session:*', 'order:*', 'receipt:*']) await reapply(`--only ${pattern} --apply`);
+    expect([await other.exists('session:a'), await other.exists('session:b', 'order:9100', 'receipt:kim')]).toEqual([0, 3]);
   });
 
   it('a transaction that a filter cuts is named and held back, and --partial puts its remainder back once', async () => {

@@ -88,7 +88,8 @@ export function planReport(cluster: RecoverableCluster, assessment: Assessment, 
   const steps = stepsOf(cluster, planOf(cluster.system.name, cluster.nodes, assessment, keep));
   const obstacles = obstaclesOf(assessment, keep, args);
   const fingerprint = fingerprintOf(assessment);
-  const command = applyCommand(args, keep, fingerprint);
+  const isSuspect = !args.has('keep') && sides.some((side) => side.node === keep && doubtAbout(side, sides) !== null);
+  const command = applyCommand(args, isSuspect ? 'NODE' : keep, fingerprint);
   const unknown = Object.keys(hosts).filter((node) => !cluster.nodes.includes(node));
   const notes = [
     ...assessment.notes,

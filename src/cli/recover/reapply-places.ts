@@ -7,6 +7,9 @@ import type { Section } from '../shell/sections.ts';
 const MOST_VARIANTS = 8;
 const SHOWN_PLACES = 40;
 
+const WITHOUT_MARKERS =
+  'Other writes come back without their markers, so a repeated request or webhook may take effect twice. Repeat only those whose writes were skipped.';
+
 const EXCLUSION_LABELS: { readonly [exclusion in Exclusion]: string } = {
   '--only': 'by --only',
   '--except': 'by --except',
@@ -16,21 +19,21 @@ const EXCLUSION_LABELS: { readonly [exclusion in Exclusion]: string } = {
 
 export interface PlaceTotal {
   readonly place: string;
-  readonly counts: { applied: number; earlier: number; skipped: number; excluded: number };
+  readonly counts: { applied: number; earlier: number; skipped: number; excluded: number; partlyEarlier: number };
   readonly leftOutBy: Set<Exclusion>;
 }
 
 const emptyTotal = (place: string): PlaceTotal => ({
   place,
-  counts: { applied: 0, earlier: 0, skipped: 0, excluded: 0 },
+  counts: { applied: 0, earlier: 0, skipped: 0, excluded: 0, partlyEarlier: 0 },
   leftOutBy: new Set(),
 });
-const sumOf = ({ counts }: PlaceTotal): number => counts.applied + counts.earlier + counts.skipped + counts.excluded;
+const sumOf = ({ counts }: PlaceTotal): number => Object.values(counts).reduce((sum, count) => sum + count);
 
 function merge(place: string, totals: readonly PlaceTotal[]): PlaceTotal {
   const merged = emptyTotal(place);
   for (const { counts, leftOutBy } of totals) {
-    for (const state of ['applied', 'earlier', 'skipped', 'excluded'] as const) merged.counts[state] += counts[state];
+    for (const state of ['applied', 'earlier', 'skipped', 'excluded', 'partlyEarlier'] as const) merged.counts[state] += counts[state];
     for (const exclusion of leftOutBy) merged.leftOutBy.add(exclusion);
   }
   return merged;
@@ -44,11 +47,12 @@ export class PlaceTotals {
     this.#areKeys = areKeys;
   }
 
-  add({ database, state, places = [] }: ReapplyOutcome): void {
+  add({ database, state, cause, places = [] }: ReapplyOutcome): void {
+    const column = cause === 'partly-earlier' ? 'partlyEarlier' : state === 'busy' ? 'skipped' : state;
     for (const { place, count, leftOutBy } of places) {
-      const name = this.#areKeys ? place : `${database}.${place}`;
+      const name = this.#areKeys ? place.replace(/^\*$/, '(other keys)') : `${database}.${place}`;
       const total = getOrCreate(this.#totals, name, () => emptyTotal(name));
-      total.counts[leftOutBy !== undefined ? 'excluded' : state === 'busy' ? 'skipped' : state] += count;
+      total.counts[leftOutBy !== undefined ? 'excluded' : column] += count;
       if (leftOutBy !== undefined) total.leftOutBy.add(leftOutBy);
     }
   }
@@ -65,17 +69,25 @@ export class PlaceTotals {
     const { all } = this;
     const rest = all.slice(SHOWN_PLACES);
     const rows = [...all.slice(0, SHOWN_PLACES), ...(rest.length === 0 ? [] : [merge(`(${rest.length} more, in --json)`, rest)])].map(
-      ({ place, counts, leftOutBy }) => [
+      ({ place, counts: { partlyEarlier, ...counts }, leftOutBy }) => [
         printable(place),
         ...Object.values(counts).map(String),
-        [...leftOutBy].map((one) => EXCLUSION_LABELS[one]).join('; '),
+        [...leftOutBy]
+          .map((one) => EXCLUSION_LABELS[one])
+          .concat(partlyEarlier === 0 ? [] : `${partlyEarlier} more in groups that are partly back`)
+          .join('; '),
       ],
     );
     const head = [this.#areKeys ? 'keys' : 'table', isDryRun ? 'to put back' : 'put back', 'earlier', 'skipped', 'left out', ''];
     const hasDefaults = all.some(({ leftOutBy }) => leftOutBy.has('claim') || leftOutBy.has('bookkeeping'));
     const lines = [
-      ...(isDryRun ? ['Choose with --only PATTERN and --except PATTERN.'] : []),
+      ...(isDryRun
+        ? [
+            'Choose with --only PATTERN. Data that does not matter, such as statistics, holds other writes back until you name it with --except PATTERN.',
+          ]
+        : []),
       ...(hasDefaults ? ['What is left out by default comes back only if --only names it.'] : []),
+      ...(all.some(({ leftOutBy }) => leftOutBy.has('claim')) ? [WITHOUT_MARKERS] : []),
     ];
     return { title: this.#areKeys ? 'Keys by pattern' : 'Rows by table', table: { head, rows }, lines };
   }

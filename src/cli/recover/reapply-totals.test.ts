@@ -12,7 +12,7 @@ function totalsOf(...outcomes: Partial<ReapplyOutcome>[]) {
 it('the headline begins with the transactions that are not put back, by cause', () => {
   const totals = totalsOf({ state: 'applied' }, {}, { cause: 'shared-number', transactions: [2, 3] });
   expect(totals.headline(false, 0).split('\n')).toEqual([
-    'NOT put back: 3 of 4 transactions (2 with a number that both sides gave out, 1 in conflict with the winner).',
+    'NOT put back: 3 of 4 transactions (2 with a number that both sides gave out, or may give out, 1 in conflict with the winner).',
     '1 transaction put back, 3 skipped.',
   ]);
 });

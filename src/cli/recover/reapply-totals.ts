@@ -12,8 +12,9 @@ type Cause = SkipCause | 'busy';
 
 const CAUSE_LABELS: { readonly [cause in Cause]: string } = {
   cut: 'that a filter would cut in two',
+  'partly-earlier': 'partly put back by a run with another filter',
   conflict: 'in conflict with the winner',
-  'shared-number': 'with a number that both sides gave out',
+  'shared-number': 'with a number that both sides gave out, or may give out',
   unacknowledged: 'possibly never acknowledged',
   'deleted-by-winner': 'with data that the winner may have created and deleted',
   dependent: 'depending on a transaction that is not put back',

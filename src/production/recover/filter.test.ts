@@ -37,6 +37,10 @@ it('a table is matched by its name, with its schema and database, or by the tabl
     expect(exclusionOf(new Filter([], [pattern]), 'shop.public.events'), pattern).toBeNull();
 });
 
+it('a name with a dot matches as the dry run prints it', () => {
+  expect(new Filter([], ['a.b.public.v1.locks']).exclusionOfTable([['a.b', 'public', 'v1.locks']])).toBe('--except');
+});
+
 it('a bookkeeping table comes back only if a pattern names it', () => {
   const exclusionUnder = (...only: string[]) => exclusionOf(new Filter(only), 'shop.repmgr.nodes');
   expect([exclusionUnder(), exclusionUnder('*'), exclusionUnder('shop.*.*')]).toEqual(['bookkeeping', 'bookkeeping', 'bookkeeping']);

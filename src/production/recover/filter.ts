@@ -1,6 +1,7 @@
 /**
- * Which tables and keys `reapply` leaves out. Such data is neither put back nor a conflict. `--except` and the defaults say that the data
- * does not matter. `--only` does not say that, so a write is still held back if it needs a row or an id that `--only` leaves out.
+ * Which tables and keys `reapply` leaves out. Such data is not put back, and its own conflicts hold nothing back. `--except` and the
+ * bookkeeping defaults also say that the data does not matter. `--only` does not say that, so a write is still held back if it refers to
+ * other data that is missing at the winner, or that the winner has changed.
  */
 import { getOrCreate, LightconeError } from '../../base/core/index.ts';
 
@@ -13,6 +14,8 @@ export interface PlaceCount {
   readonly count: number;
   readonly leftOutBy?: Exclusion | undefined;
 }
+
+export const isIgnored = (exclusion: Exclusion | null | undefined): boolean => exclusion === '--except' || exclusion === 'bookkeeping';
 
 export type TableName = readonly [database: string, schema: string, table: string];
 
@@ -53,6 +56,7 @@ class Pattern {
 
   /** The pattern may leave out the database, and also the schema. */
   matchesTable(name: readonly string[]): boolean {
+    if (name.some((_, i) => name.slice(i).join('.') === this.text)) return true;
     this.#tableParts ??= this.text.split(/(?<!\\)\./).map(compileGlob);
     return this.#tableParts.every((part, i, { length }) => length <= name.length && part.test(name[name.length - length + i] as string));
   }
@@ -92,7 +96,7 @@ export class Filter {
       (pattern) => pattern.matchesKey(key),
       (naming) => {
         if (key.startsWith(OWN_KEYS)) return naming.some(({ text }) => text.startsWith(OWN_KEYS)) ? null : 'bookkeeping';
-        return isClaim && naming.length === 0 ? 'claim' : null;
+        return isClaim && this.#only.length === 0 ? 'claim' : null;
       },
     );
   }
@@ -125,12 +129,16 @@ export function countPlaces(writes: Iterable<readonly [place: string, leftOutBy:
   return [...counts.values()];
 }
 
-export const describeCut = (place: string): string => `${CUT}, because it also wrote ${place}: add --partial to put back the rest`;
+export const describeCut = (place: string, advice = 'add --partial to put back the rest'): string =>
+  `${CUT}, because it also wrote ${place}: ${advice}`;
+
+/** The advice if data may have moved between both parts, so that one part alone could lose that data. */
+export const INDIVISIBLE = 'data may have moved between the parts, so choose both or neither';
 
 /** A save of an earlier release cannot be grouped again, so each group is filtered whole. Returns why it stays out, or null. */
 export function filterWholeGroup(places: readonly PlaceCount[]): string | null {
   const leftOut = places.find(({ leftOutBy }) => leftOutBy !== undefined);
   if (leftOut === undefined) return null;
   if (places.every(({ leftOutBy }) => leftOutBy !== undefined)) return LEFT_OUT;
-  return `${CUT}, because it also wrote ${leftOut.place}, and --partial cannot divide a save of an earlier release`;
+  return describeCut(leftOut.place, '--partial cannot divide a save of an earlier release');
 }

@@ -21,9 +21,18 @@ export type ReapplyState = 'applied' | 'earlier' | 'skipped' | 'busy' | 'exclude
  * - `deleted-by-winner`: the winner may have created and deleted the same row or key.
  * - `dependent`: the group needs another group that is not put back.
  * - `unverifiable`: the evidence that would show the group to be safe is missing.
+ * - `partly-earlier`: a run with another filter has put back some of its rows or keys.
  * - `cut`: the filter leaves out a part of one of its transactions.
  */
-export type SkipCause = 'cut' | 'conflict' | 'shared-number' | 'unacknowledged' | 'deleted-by-winner' | 'dependent' | 'unverifiable';
+export type SkipCause =
+  | 'partly-earlier'
+  | 'cut'
+  | 'conflict'
+  | 'shared-number'
+  | 'unacknowledged'
+  | 'deleted-by-winner'
+  | 'dependent'
+  | 'unverifiable';
 
 /** What became of a group of transactions, which is put back whole or not at all. */
 export interface ReapplyOutcome {
@@ -53,6 +62,7 @@ export function classifyOutcome(
 ): Pick<ReapplyOutcome, 'state' | 'reason' | 'cause'> {
   if (state !== 'skipped') return { state, reason };
   if (reason === LEFT_OUT) return { state: 'excluded', reason };
+  if (reason === PARTLY_EARLIER) return { state, reason, cause: 'partly-earlier' };
   return { state, reason, cause: reason?.startsWith(CUT) ? 'cut' : causeOf(reason ?? '') };
 }
 

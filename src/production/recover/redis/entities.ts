@@ -1,6 +1,6 @@
 /** What a write is about, judged by names, because Redis has no schema. A wrong guess here only holds back more. */
-import type { Filter } from '../filter.ts';
-import { type Command, membersOf } from './commands.ts';
+import { type Filter, isIgnored } from '../filter.ts';
+import { type Command, membersOf, nameOf, setsDeadline } from './commands.ts';
 import { ANY_NUMBER, findIds, findIdsInKey, findNumbersInName, findWords, isCode, isNumber } from './identifiers.ts';
 import { SAME_ENTITY } from './reasons.ts';
 
@@ -56,15 +56,15 @@ export function patternOf(key: Buffer): string {
 }
 
 /** A key that the winner has written, and an entity of that write. Every key also has an entry with an empty entity. */
-export type EntityWrite = readonly [key: string, entity: string];
+export type EntityWrite = readonly [key: string, entity: string, expires: boolean];
 
 export function listEntityWrites(command: Command, key: Buffer): readonly EntityWrite[] {
   const names = listNames(command, key);
-  const found = findEntitiesOfWrite(names);
-  return ['', ...found, ...(found.some(isNumber) ? [ANY_NUMBER] : [])].map((entity) => [names[0] as string, entity]);
+  const [found, expires] = [findEntitiesOfWrite(names), nameOf(command).includes('SET') && setsDeadline(command)];
+  return ['', ...found, ...(found.some(isNumber) ? [ANY_NUMBER] : [])].map((entity) => [names[0] as string, entity, expires]);
 }
 
-/** The entities that the winner has written, apart from those in keys that the filter leaves out. */
+/** The entities that the winner has written. Keys that do not matter give none, nor do expiring strings outside of `--only`. */
 export class WinnerEntities {
   readonly #filter: Filter;
   readonly #firstKeys = new Map<string, string>();
@@ -76,10 +76,11 @@ export class WinnerEntities {
   }
 
   /** An earlier release recorded no key. */
-  add([key, entity]: readonly [key: string | null, entity: string]): void {
+  add([key, entity, expires]: EntityWrite | readonly [key: null, entity: string, expires: false]): void {
     const exclusion = key === null ? null : this.#filter.exclusionOfKey(key);
     if (exclusion !== '--except') this.#migration ??= describeMigration('winner', key ?? '');
-    if (exclusion === null && !this.#firstKeys.has(entity)) this.#firstKeys.set(entity, key ?? entity);
+    const counts = exclusion === '--only' ? !expires : !isIgnored(exclusion);
+    if (counts && !this.#firstKeys.has(entity)) this.#firstKeys.set(entity, key ?? entity);
   }
 
   /** Returns why a group with these references is held back, or null. */

@@ -60,9 +60,9 @@ export const isClaim = ({ loser, winner, wasDeleted, wasSetIfAbsent }: Partial<G
   (loser.deadline > 0 || wasSetIfAbsent === true) &&
   (winner?.type === 'none' || wasDeleted === true);
 
-/** Whether a left-out key still holds back the writes that contain its ids. A key with a TTL issues ids only if it is a counter. */
-const isStillNeeded = ({ leftOutBy, hadDeadline, wasIncremented }: GroupKey): boolean =>
-  (leftOutBy === '--only' || leftOutBy === 'claim') && (hadDeadline !== true || wasIncremented === true);
+/** Whether a left-out key still holds back the writes that contain its ids. Nothing can rely on a plain string that expires. */
+const isStillNeeded = ({ leftOutBy, hadDeadline, wasStructured }: GroupKey): boolean =>
+  (leftOutBy === '--only' || leftOutBy === 'claim') && (hadDeadline !== true || wasStructured === true);
 
 /** Returns the groups in the order of a reapply, and the group of each transaction. */
 export async function makeGroups(
@@ -71,6 +71,7 @@ export async function makeGroups(
   finder: KeyFinder,
   transactions: () => AsyncIterable<Transaction>,
   progress: () => void,
+  isBack: (bit: number) => boolean = () => false,
 ): Promise<readonly [ordered: readonly Group[], byTransaction: readonly Group[]]> {
   const winner = new WinnerEntities(filter, evidence.winnerEntities);
   for (const key of evidence.keys) key.leftOutBy = filter.exclusionOfKey(key.key.toString('latin1'), key.conflict === null && isClaim(key));
@@ -87,7 +88,7 @@ export async function makeGroups(
       group.reason ??= `its ${group.keys.length} keys are too many to be put back at once without blocking the winner`;
   }
   if (groups.some(({ reason }) => reason === null)) {
-    const all = [...groups, ...sorter.addSources(evidence.keys.filter(isStillNeeded))];
+    const all = [...groups, ...sorter.addSources(evidence.keys.filter((key) => isStillNeeded(key) && !isBack(key.bit ?? 0)))];
     await linkDependencies(all, sorter.keyedWrites(transactions(), byTransaction, progress), evidence.allocations);
   }
   return [orderGroups(groups, (group) => winner.findShared(group.references ?? [])), byTransaction];

@@ -3,8 +3,8 @@
  * not at all. A command's source keys count too. What a script or a client only read is not in the stream, and links nothing.
  */
 import { getOrCreate } from '../../../base/core/index.ts';
-import { describeCut, type Exclusion, LEFT_OUT } from '../filter.ts';
-import { type Command, nameOf, type Transaction } from './commands.ts';
+import { describeCut, type Exclusion, INDIVISIBLE, LEFT_OUT } from '../filter.ts';
+import { type Command, nameOf, setsDeadline, setsIfAbsent, type Transaction } from './commands.ts';
 import { describeMigration, quoteKey } from './entities.ts';
 import type { KeyState } from './key-state.ts';
 import type { KeyFinder, Place } from './keys.ts';
@@ -16,10 +16,10 @@ export interface GroupKey extends Place {
   wasDeleted: boolean;
   /** Whether the loser's first command shows that the key existed at the fork. */
   readonly wasPresent: boolean;
-  /** Whether any command gave it a deadline, and whether any was an increment. */
   hadDeadline?: boolean;
-  wasIncremented?: boolean;
-  /** Whether the last command was SETNX or SET NX. The backlog drops NX from a SET with a deadline. */
+  /** Whether it was written as a counter or a collection, and not only as a plain string. */
+  wasStructured?: boolean;
+  /** Whether SETNX or SET NX created it as a plain string. The backlog drops NX from a SET with a deadline. */
   wasSetIfAbsent?: boolean;
   leftOutBy?: Exclusion | null;
   /** The key's bit in the winner's marker, which is the same under every filter. */
@@ -62,6 +62,11 @@ export interface KeyedWrite {
 /** These reach the stream only if their key exists. */
 const NEEDS_KEY = /^(P?EXPIRE(AT)?|PERSIST|[LR]POP|ZPOPM..|[LSZ]REM|[HX]DEL|LSET)$/;
 
+/** These treat each of their keys separately, as a plain string. */
+const PLAIN = /^(M?SET(NX|EX)?|PSETEX|GETSET|DEL|UNLINK|P?EXPIRE(AT)?|PERSIST)$/;
+
+const CLAIM_ADVICE = 'that may be a lock or a marker, so name it with --only, or with --except and --partial';
+
 const idOf = ({ database, key }: Place): string => `${database} ${key.toString('latin1')}`;
 
 export function reasonOf({ keys, reason }: Group): string | null {
@@ -71,12 +76,11 @@ export function reasonOf({ keys, reason }: Group): string | null {
 
 function noteCommand(key: GroupKey, command: Command): void {
   const name = nameOf(command);
-  const options = name === 'SET' ? command.slice(3).join(' ') : '';
   key.command = name;
   key.wasDeleted ||= name === 'DEL' || name === 'UNLINK';
-  key.hadDeadline ||= /^P?(EXPIRE(AT)?|SETEX)$/.test(name) || /\b[EP]X/i.test(options);
-  key.wasIncremented ||= /INCR|DECR/.test(name);
-  key.wasSetIfAbsent = /^M?SETNX$/.test(name) || /\bNX/i.test(options);
+  key.hadDeadline ||= setsDeadline(command);
+  key.wasStructured ||= !PLAIN.test(name);
+  key.wasSetIfAbsent = setsIfAbsent(command) || (key.wasSetIfAbsent === true && /SET|EXPIRE|PERSIST/.test(name));
 }
 
 export const namesIn = (transaction: Transaction): string => [...new Set(transaction.map(({ command }) => nameOf(command)))].join(' and ');
@@ -91,6 +95,8 @@ export class Groups {
   /** Maps a transaction to one of its left-out keys. */
   readonly #leftOutKeys = new Map<number, GroupKey>();
   readonly #withChosenKeys = new Set<number>();
+  /** Maps a transaction to the reason why not even `--partial` may cut it. */
+  readonly #indivisible = new Map<number, string>();
   readonly #sources = new Map<GroupKey, Group>();
   /** By transaction, from 0. The parents form a union-find forest, whose roots are the first transactions of their groups. */
   readonly #parents: number[] = [];
@@ -111,7 +117,7 @@ export class Groups {
     return at;
   }
 
-  #link(transaction: number, database: number, name: Buffer, command: Command): void {
+  #link(transaction: number, database: number, name: Buffer, command: Command): GroupKey {
     const key = getOrCreate(this.#keys, idOf({ database, key: name }), () => ({
       database,
       // The name is copied, because it is a part of a larger buffer.
@@ -126,11 +132,12 @@ export class Groups {
     const first = getOrCreate(this.#firstWriters, key, () => transaction);
     if (key.leftOutBy != null) {
       this.#leftOutKeys.set(transaction, key);
-      return;
+      return key;
     }
     this.#withChosenKeys.add(transaction);
     const [a, b] = [this.#rootOf(first), this.#rootOf(transaction)];
     this.#parents[Math.max(a, b)] = Math.min(a, b);
+    return key;
   }
 
   async add(transaction: Transaction): Promise<void> {
@@ -141,9 +148,13 @@ export class Groups {
       const [name, places] = [nameOf(write.command), await this.#finder.placesOf(write)];
       if (name === 'FUNCTION') this.#withFunctions.add(index);
       if (places === null) this.doubt ??= `the loser ran ${namesIn(transaction)}, which may touch any key`;
-      for (const { database, key } of places ?? []) {
-        for (const one of database === null ? this.#databases : [database]) this.#link(index, one, key, write.command);
-      }
+      const keys = (places ?? []).flatMap(({ database, key }) =>
+        (database === null ? this.#databases : [database]).map((one) => this.#link(index, one, key, write.command)),
+      );
+      const movesData = !PLAIN.test(name) && keys.some(({ leftOutBy }) => leftOutBy == null);
+      const key = keys.find(({ leftOutBy }) => leftOutBy === 'claim' || (movesData && leftOutBy != null));
+      if (key !== undefined)
+        this.#indivisible.set(index, describeCut(quoteKey(key.key.toString('latin1')), movesData ? INDIVISIBLE : CLAIM_ADVICE));
     }
   }
 
@@ -166,7 +177,7 @@ export class Groups {
       else if (leftOut !== undefined) {
         group.cut ??= [];
         group.cut.push(index + 1);
-        if (!isPartial) group.reason ??= describeCut(quoteKey(leftOut.key.toString('latin1')));
+        group.reason ??= this.#indivisible.get(index) ?? (isPartial ? null : describeCut(quoteKey(leftOut.key.toString('latin1'))));
       }
       byTransaction.push(group);
     }

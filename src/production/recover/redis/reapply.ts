@@ -55,9 +55,11 @@ class AppliedGroups {
     this.#noted = new Set(existsSync(path) ? onDisk(path, () => readFileSync(path, 'utf8')).split('\n') : []);
   }
 
+  readonly isSet = (bit: number): boolean => ((this.#marker[bit >> 3] ?? 0) & (0x80 >> (bit & 7))) !== 0;
+
   /** Null: it was not put back. */
   verdictOn({ bits }: SavedGroup): Verdict | null {
-    const set = bits.filter((bit) => ((this.#marker[bit >> 3] ?? 0) & (0x80 >> (bit & 7))) !== 0);
+    const set = bits.filter(this.isSet);
     if (set.length > 0) return set.length === bits.length ? ['earlier', null] : ['skipped', PARTLY_EARLIER];
     return bits.some((bit) => this.#noted.has(String(bit))) ? ['skipped', LOST_MARKER] : null;
   }
@@ -72,7 +74,10 @@ async function runScript(link: Link, id: string, group: SavedGroup, reader: Grou
   const [reply] = await link.send([await scriptCall(id, group, reader, isDryRun ? 'check' : 'apply')]);
   if (!(reply instanceof RespError)) return [String(reply) === 'earlier' ? 'earlier' : 'applied', null];
   if (reply.text.startsWith(SKIPPED)) return ['skipped', reply.text.slice(SKIPPED.length)];
-  throw link.errorOf(`the script of group ${group.number}`, reply);
+  const error = link.errorOf(`the script of group ${group.number}`, reply);
+  const [key] = group.keys;
+  if (error.reason !== 'NOPERM' || key === undefined) throw error;
+  throw refusal(`this user may not write ${quoted(key)}, or another key of its group: grant that, or leave such keys out with --only`);
 }
 
 function conflictSinceSave(writes: WinnerWrites, group: SavedGroup): Verdict | null {
@@ -152,16 +157,19 @@ function prepare(request: ReapplyRequest, server: Server, link: Link, node: stri
     else writes.track(evidence.keys);
     useCheckpoints(path, writes, await server.info(), request.isDryRun);
     await writes.catchUp(progress);
+    const applied = new AppliedGroups(path, marker as Buffer | null);
     const commands = (): AsyncIterable<Transaction> => readTransactions(join(dirname(path), COMMANDS_FILE));
     const [groups] =
-      evidence === null || filter.isDefault ? [] : await makeGroups(evidence, filter, new KeyFinder(server), commands, progress);
+      evidence === null || filter.isDefault
+        ? []
+        : await makeGroups(evidence, filter, new KeyFinder(server), commands, progress, applied.isSet);
     return {
       node,
       path,
       version,
       regrouped: groups?.map(savedGroupOf) ?? null,
       writes,
-      applied: new AppliedGroups(path, marker as Buffer | null),
+      applied,
     };
   });
 }

@@ -159,7 +159,7 @@ async function resynchronise(context: StepContext, resync: Resync): Promise<void
 /** A full sync stores the winner's snapshot in the data folder, so the server first writes one of its own there. */
 async function checkDataFolder(context: StepContext, { server, winner, isHead, hasCopy }: Resync): Promise<void> {
   const hasBegun = context.recall(`resync of ${server.node}`) === true || (await follows(server, winner)) === true;
-  if (hasBegun || (await server.setting('repl-diskless-load')) === 'swapdb') return;
+  if (hasBegun || /^(swapdb|flush-before-load)$/.test((await server.setting('repl-diskless-load')) ?? '')) return;
   if (isHead) await checkSaved(context, server, hasCopy);
   let reply: unknown = null;
   await context.until(`${server.node} has written a snapshot`, async () => {

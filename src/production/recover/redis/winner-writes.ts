@@ -81,7 +81,7 @@ export class WinnerWrites {
 
   /** Returns whether the entry is new. */
   #noteEntity(write: EntityWrite): boolean {
-    const id = write.join('\0');
+    const id = `${write[1]} ${write[0]}`;
     if (this.#entityWrites.has(id)) return false;
     this.#entityWrites.add(id);
     this.entities.add(write);
@@ -90,7 +90,7 @@ export class WinnerWrites {
 
   resume({ position, sweeping, written, entityWrites = [], entities = [] }: Checkpoint): void {
     for (const write of entityWrites) this.#noteEntity(write);
-    for (const entity of entities) this.entities.add([null, entity]);
+    for (const entity of entities) this.entities.add([null, entity, false]);
     this.position = position;
     this.sweeping = sweeping;
     for (const [keyHash, database] of written) this.#note(keyHash, database);

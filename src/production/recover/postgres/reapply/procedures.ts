@@ -60,6 +60,9 @@ BEGIN
 END $$;
 `;
 
+export const readLedgerSql = (id: string): string =>
+  `SELECT encode(substr(lo_get(pg_temp.lightcone_ledger(${literal(id)}, false)), ${ID_BYTES + 1}), 'base64')`;
+
 const xidLedgerSql = (save: string, creates: string): string => `pg_temp.lightcone_ledger(md5(${save}::text)::uuid, ${creates})`;
 
 /** The rows that an earlier run has put back are not the winner's. */
@@ -184,7 +187,7 @@ BEGIN
     own.reason := NULL;
   ELSIF own.reason IS NOT NULL OR done.is_any THEN
     own.state := 'skipped';
-    own.reason := coalesce(own.reason, '${PARTLY_EARLIER}');
+    own.reason := CASE WHEN done.is_any THEN '${PARTLY_EARLIER}' ELSE own.reason END;
   ELSIF missing.needed IS NOT NULL THEN
     own.state := coalesce(missing.state, 'skipped');
     own.reason := format('it needs group %s, which was not put back', missing.needed);

@@ -2,21 +2,22 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { LightconeError } from '../../../../base/core/index.ts';
 import { parsePostgresAddresses } from '../../../watch/index.ts';
+import { LEFT_OUT } from '../../filter.ts';
 import { linesIn } from '../../json-lines.ts';
 import { type RecoveryPlan, winnerOf } from '../../plan.ts';
 import { EVIDENCE_FILE } from '../../saved-files.ts';
-import { classifyOutcome, type ReapplyRequest, type ReapplyState } from '../../saved-recovery.ts';
+import { classifyOutcome, PARTLY_EARLIER, type ReapplyRequest, type ReapplyState } from '../../saved-recovery.ts';
 import { refusal } from '../../situation.ts';
 import type { SavedWrites } from '../../step.ts';
 import { GaveWay, givingWay } from '../give-way.ts';
 import { advanceStatement } from '../sequences.ts';
 import { IS_FENCED, Server } from '../server.ts';
-import { isRefusal, type Session } from '../session.ts';
+import { isRefusal, type Row, type Session } from '../session.ts';
 import { literal } from '../sql-text.ts';
 import { namesOfTable, sqlNameOf, type Table, tablesOf } from '../tables.ts';
 import { completeEarlierSave } from './earlier-format.ts';
 import { filterEarlierGroups, regroup, SCRATCH_FOLDER } from './filtered-files.ts';
-import { GAVE_WAY, lockKeyOf, setUpSql } from './procedures.ts';
+import { GAVE_WAY, lockKeyOf, readLedgerSql, setUpSql } from './procedures.ts';
 import { markRecentWrites } from './recent-writes.ts';
 import {
   GROUPS_FILE,
@@ -67,6 +68,7 @@ class DatabaseReapply {
   readonly #report: Report;
   #batch: SavedGroup[] = [];
   #sql = '';
+  #ledger = Buffer.alloc(0);
 
   constructor(request: Run, server: Server, session: Session, saved: SavedDatabase, report: Report) {
     this.#request = request;
@@ -84,6 +86,7 @@ class DatabaseReapply {
       await sleep(PAUSE_MS);
     }
     for (const sql of setUpSql(database, id)) await this.#session.rows(sql);
+    this.#ledger = Buffer.from((await this.#session.value(readLedgerSql(id))) ?? '', 'base64');
     await retrying(this.#server, this.#session, async () =>
       this.#session.rows(tableFunctions(this.#saved, await tablesOf(this.#session), this.#request.filter)),
     );
@@ -116,6 +119,14 @@ class DatabaseReapply {
       loading.flush();
     }
     await this.#decideBatch();
+  }
+
+  /** A group that this filter holds back may have been put back under another filter. Returns a row like those of `lightcone_groups`. */
+  #recall({ slots = [], conflict }: SavedGroup): Row {
+    const runs = slots.flatMap((start, i) => (i % 2 === 0 ? [this.#ledger.subarray(start, start + (slots[i + 1] as number))] : []));
+    if (conflict === LEFT_OUT || !runs.some((run) => run.includes(1))) return [];
+    const isWhole = runs.every((run, i) => run.length === slots[2 * i + 1] && !run.includes(0));
+    return isWhole ? [null, 'earlier', null] : [null, 'skipped', PARTLY_EARLIER];
   }
 
   async #send(): Promise<void> {
@@ -166,7 +177,7 @@ class DatabaseReapply {
       (await this.#session.rows('SELECT id, state, reason FROM lightcone_groups')).map((row) => [Number(row[0]), row]),
     );
     for (const group of this.#batch.splice(0)) {
-      const [, state = 'skipped', reason = group.conflict] = outcomes.get(group.group) ?? [];
+      const [, state = 'skipped', reason = group.conflict] = outcomes.get(group.group) ?? this.#recall(group);
       this.#report(group, state as ReapplyState, reason);
     }
     await this.#session.rows('TRUNCATE lightcone_groups, lightcone_changes');

@@ -4,7 +4,7 @@
  * Both functions take the new row and the old one as arrays of text, and the old one's `xmin` and `ctid`. They return why the change does not fit, or NULL.
  */
 
-import type { Filter } from '../../filter.ts';
+import { type Filter, isIgnored } from '../../filter.ts';
 import { Entities } from '../entities.ts';
 import { isInRangeSql, type NumberedColumn } from '../numbers/numbered-columns.ts';
 import { type Scope, scopeSql } from '../numbers/scopes.ts';
@@ -14,7 +14,6 @@ import { dollarQuoted, literal, quoted } from '../sql-text.ts';
 import {
   type Column,
   type ForeignKey,
-  isMigrationLog,
   labelOf,
   layoutOf,
   namesOfTable,
@@ -285,10 +284,8 @@ export function tableFunctions(
   const ignored = new Set<number>();
   const winner = { tables: all, entities: new Entities(all), firstXid: state.firstXid, ignored };
   const scans = [...all.values()].map((table) => {
-    const exclusion = filter.exclusionOfTable(namesOfTable(database, table, all));
-    if (exclusion !== null && exclusion !== '--only') ignored.add(table.oid);
-    const counts = exclusion === null || (exclusion === '--only' && isMigrationLog(table));
-    return counts ? entityScanSql(winner.entities, table, state.firstXid, hasLostRowsSql(state, table)) : '';
+    if (isIgnored(filter.exclusionOfTable(namesOfTable(database, table, all)))) ignored.add(table.oid);
+    return ignored.has(table.oid) ? '' : entityScanSql(winner.entities, table, state.firstXid, hasLostRowsSql(state, table));
   });
   const byName = new Map([...all.values()].map((table) => [sqlNameOf(table), table]));
   const numbers = saved.map((_, i) => i + 1);

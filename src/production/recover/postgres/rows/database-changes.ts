@@ -48,6 +48,12 @@ export interface Spooled {
   readonly evidence: readonly TableEvidence[];
 }
 
+const nothingFound = (): { writers: Set<number>; rekeyed: Set<number>; locks: Dependencies } => ({
+  writers: new Set(),
+  rekeyed: new Set(),
+  locks: new Dependencies(),
+});
+
 export class DatabaseChanges {
   readonly #comparison: Comparison;
   readonly #spool: Spool;
@@ -57,7 +63,7 @@ export class DatabaseChanges {
   readonly #changed = new Map<Table, ColumnSurvey>();
   readonly #entities: Entities;
   /** The writers and row locks of the table that is being compared. */
-  #found = { writers: new Set<number>(), locks: new Dependencies() };
+  #found = nothingFound();
   /** The entities that the loser wrote, and a writer of each. */
   readonly #written = { entities: new IdentifierIndex(), writers: [] as number[] };
   /** The transaction that stands for all unknown ones. */
@@ -86,12 +92,12 @@ export class DatabaseChanges {
     const evidence: TableEvidence[] = [];
     for (const table of loser.tables.values()) {
       const from = graph.writers.length;
-      this.#found = { writers: new Set(), locks: new Dependencies() };
+      this.#found = nothingFound();
       const gap = table.isPartitioned || (table.isUnlogged && isStandby) ? null : await this.#compareTable(table);
       if (gap !== null) gaps.push(`${labelOf(table)} (${gap})`);
       const files = [table.file, toastFiles.get(table.oid) ?? table.file].flatMap((file) => histories?.loser.ancestorsOf(file) ?? file);
-      const [{ writers, locks }, changedRows] = [this.#found, this.#changed.get(table)?.changedRows ?? 0];
-      evidence.push({ table, files, writers: [...writers], locks, changes: [from, graph.writers.length], changedRows });
+      const [{ writers, locks, rekeyed }, changedRows] = [this.#found, this.#changed.get(table)?.changedRows ?? 0];
+      evidence.push({ table, files, writers: [...writers], locks, rekeyed, changes: [from, graph.writers.length], changedRows });
     }
     await this.#holdWritersOfUnknownFiles();
     await this.#holdRefreshes();
@@ -190,6 +196,7 @@ export class DatabaseChanges {
     const survey = this.#changed.get(table) ?? new ColumnSurvey(table);
     this.#changed.set(table, survey);
     const entitiesOf = this.#entities.compositesIn(table);
+    const unique = table.unique.flatMap(({ parts }) => parts.map(({ column }) => table.columns.findIndex(({ name }) => name === column)));
     for (const change of changes) {
       const { identity, kind, conflict, writer, row, winnerRow } = change;
       let number = writer ?? rewriter;
@@ -198,6 +205,8 @@ export class DatabaseChanges {
       this.#isMember[number] = 1;
       this.#found.writers.add(number);
       survey.add(change, number);
+      if (kind === 'updated' && (change.replacesRow || unique.some((i) => row?.[i] !== winnerRow?.[i])))
+        this.#found.rekeyed.add(graph.writers.length);
       graph.add(identity, kind, number);
       for (const entity of [row, winnerRow].flatMap(entitiesOf)) this.#joinWritersOf(entity, number, table);
       if (conflict !== null) this.#holdFor(table, [number], conflict);

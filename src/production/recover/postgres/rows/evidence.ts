@@ -2,7 +2,7 @@
  * What the comparison has found, table by table, before any filter. The groups follow from this, the spooled changes and a filter, so
  * `reapply` can make them again when the loser and its WAL are gone.
  */
-import { describeCut, type Exclusion, type Filter, LEFT_OUT } from '../../filter.ts';
+import { describeCut, type Exclusion, type Filter, INDIVISIBLE, isIgnored, LEFT_OUT } from '../../filter.ts';
 import { type LinkedDatabase, linkTransactions, type SharedNumbers } from '../numbers/link-transactions.ts';
 import { TableIdentifiers } from '../numbers/table-identifiers.ts';
 import type { SavedDatabase } from '../reapply/saved-groups.ts';
@@ -12,6 +12,7 @@ import { type TransactionLog, Transactions } from '../wal/transactions.ts';
 import { Dependencies, INSERTED, type Needs, type ResolvedChanges } from './change-graph.ts';
 import { type Group, groupsOf } from './groups.ts';
 import type { Spool } from './spool.ts';
+import { locksIn } from './table-history.ts';
 
 export interface TableEvidence {
   readonly table: Table;
@@ -23,6 +24,8 @@ export interface TableEvidence {
   /** The numbers of its first change and of the next table's first change. */
   readonly changes: readonly [from: number, to: number];
   readonly changedRows: number;
+  /** The updates that gave a row a new unique value, or gave a key to another row. */
+  readonly rekeyed: ReadonlySet<number>;
 }
 
 export interface DatabaseEvidence {
@@ -50,8 +53,6 @@ export interface FilteredDatabase extends LinkedDatabase {
   groups(): Iterable<Group>;
 }
 
-const isIgnored = (exclusion: Exclusion | null | undefined): boolean => exclusion != null && exclusion !== '--only';
-
 /** Holds back the transactions that the filter leaves out, wholly or in part. Returns those left out in part. */
 function holdFiltered(
   { tables }: DatabaseEvidence,
@@ -60,29 +61,33 @@ function holdFiltered(
   isPartial: boolean,
 ): Set<number> {
   const chosen = new Set(tables.flatMap(({ table, writers }) => (exclusions.has(table.oid) ? [] : writers.map((one) => all.rootOf(one)))));
-  const cut = new Set<number>();
+  const [cut, chosenRoots] = [
+    new Set<number>(),
+    new Set(tables.flatMap(({ table }) => (exclusions.has(table.oid) || table.isPartitioned ? [] : table.root))),
+  ];
   for (const { table, writers } of tables.filter(({ table }) => exclusions.has(table.oid)))
     for (const writer of writers) {
       if (!chosen.has(all.rootOf(writer))) all.hold(writer, LEFT_OUT);
-      else if (cut.add(writer) && !isPartial) all.hold(writer, describeCut(labelOf(table)));
+      else if (cut.add(writer) && chosenRoots.has(table.root)) all.hold(writer, describeCut(labelOf(table), INDIVISIBLE));
+      else if (!isPartial) all.hold(writer, describeCut(labelOf(table)));
     }
   return cut;
 }
 
 /** Drops the dependencies of left-out rows, and holds back what needs a new left-out row. The winner's constraints check the rest. */
 function filterNeeds({ tables, changes }: DatabaseEvidence, exclusions: LinkedDatabase['exclusions'], all: Transactions): Needs {
-  const leftOut = new Array<Table | undefined>(exclusions.size === 0 ? 0 : changes.writers.length);
-  for (const { table, changes: range } of tables) if (exclusions.has(table.oid)) leftOut.fill(table, ...range);
+  const leftOut = new Array<TableEvidence | undefined>(exclusions.size === 0 ? 0 : changes.writers.length);
+  for (const one of tables) if (exclusions.has(one.table.oid)) leftOut.fill(one, ...one.changes);
   const needs: Needs = { from: [], to: [] };
   for (const [i, change] of changes.needs.from.entries()) {
     const needed = changes.needs.to[i] as number;
-    const table = leftOut[needed];
+    const parent = leftOut[needed];
     if (leftOut[change] !== undefined) continue;
-    if (table === undefined) {
+    if (parent === undefined) {
       needs.from.push(change);
       needs.to.push(needed);
-    } else if (changes.kinds[needed] === INSERTED)
-      all.hold(changes.writers[change] as number, `it needs a new row of ${labelOf(table)}, which is left out`);
+    } else if (changes.kinds[needed] === INSERTED || parent.rekeyed.has(needed))
+      all.hold(changes.writers[change] as number, `it needs a new row of ${labelOf(parent.table)}, which is left out`);
   }
   return needs;
 }
@@ -99,7 +104,8 @@ function filterDatabase(
   const needs = filterNeeds(evidence, exclusions, all);
   const dependencies = new Dependencies();
   for (const { table, locks, writers } of evidence.tables) {
-    if (!exclusions.has(table.oid)) for (const [i, locker] of locks.from.entries()) dependencies.add(locker, locks.to[i] as number);
+    if (!isIgnored(exclusions.get(table.oid)))
+      for (const [i, locker] of locks.from.entries()) dependencies.add(locker, locks.to[i] as number);
     // If the migration log was written before any schema change, any transaction may belong to the migration.
     if (isMigrationLog(table) && !isIgnored(exclusions.get(table.oid)) && writers.some((writer) => writer < all.firstMigration))
       all.firstMigration = 0;
@@ -139,6 +145,7 @@ export async function applyFilter(
       const exclusion = filter.exclusionOfTable(namesOfTable(saved.database, table, byOid));
       if (exclusion !== null) found.set(table.oid, exclusion);
       for (const file of own) files[exclusion === null ? 'chosen' : 'leftOut'].add(file);
+      if (isIgnored(exclusion)) files.leftOut.add(locksIn(table.file));
     }
     return found;
   });

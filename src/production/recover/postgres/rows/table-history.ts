@@ -14,6 +14,9 @@ import { classifyByPlace, classifyRewritten, type Verdict, type Version } from '
 
 export const UNEXPLAINED = 'its rows differ in a way that the WAL does not explain';
 
+/** The name under which the lock conflicts of a file are logged. A lock is a read, so `--only` does not lift them. */
+export const locksIn = (file: string): string => `locks in ${file}`;
+
 /** A row version as a scan finds it. */
 export interface Scanned {
   readonly hash: string;
@@ -146,7 +149,11 @@ export class TableHistory {
   holdLockConflicts(name: string): void {
     const { loser, winner } = this.#histories;
     const hold = (transaction: number): void =>
-      loser.transactions.hold(transaction, `${name}: one side locked a row that the other side locked or changed`, this.loser.files[0]);
+      loser.transactions.hold(
+        transaction,
+        `${name}: one side locked a row that the other side locked or changed`,
+        locksIn(this.loser.files[0] as string),
+      );
     for (const file of this.loser.files) {
       const [own, other] = [loser.historyOf(file), winner.historyOf(file)];
       for (const { transaction, origin, isExclusive } of own.locks) {

@@ -137,7 +137,7 @@ export const parts = {
     `(SELECT coalesce(json_agg(slot_name), '[]') FROM pg_replication_slots WHERE slot_type = 'logical') AS "logicalSlots",
     (SELECT json_object_agg(slot_name, least(restart_lsn - '0/0' + pg_size_bytes(current_setting('max_wal_size')),
         CASE WHEN NOT active AND NOT standby THEN coalesce(confirmed_flush_lsn, restart_lsn) - '0/0' + ${2 ** 24} END))
-      FROM pg_replication_slots WHERE restart_lsn IS NOT NULL) AS "slotLimits"`,
+      FROM pg_replication_slots s WHERE restart_lsn IS NOT NULL AND to_jsonb(s) ->> 'wal_status' IS DISTINCT FROM 'lost') AS "slotLimits"`,
   ),
   subscriptions: part(
     'subscriptions',
