@@ -144,25 +144,19 @@ interface Prepared {
 function prepare(request: ReapplyRequest, server: Server, link: Link, node: string, path: string): Promise<Prepared> {
   const { filter } = request;
   const progress = (): void => request.progress(`reading the writes of ${node}`);
-  return GroupReader.read(path, async (header, reader, version) => {
+  return GroupReader.read(path, async (header, _, version) => {
     const [, marker] = await link.callAll([
       ['SELECT', 0],
       ['GET', markerOf(header.id)],
     ]);
     await checkCluster(request, server, header, marker !== null);
     const writes = new WinnerWrites(server, header.position, markerOf(header.id), filter);
-    // A later run may use another filter, so the checkpoints cover all keys.
-    const evidence = version < 3 ? null : readEvidence<Evidence>(join(dirname(path), EVIDENCE_FILE));
-    if (evidence === null) for await (const { keys } of reader.groups()) writes.track(keys);
-    else writes.track(evidence.keys);
+    const evidence = version < 3 || filter.isDefault ? null : readEvidence<Evidence>(join(dirname(path), EVIDENCE_FILE));
     useCheckpoints(path, writes, await server.info(), request.isDryRun);
     await writes.catchUp(progress);
     const applied = new AppliedGroups(path, marker as Buffer | null);
     const commands = (): AsyncIterable<Transaction> => readTransactions(join(dirname(path), COMMANDS_FILE));
-    const [groups] =
-      evidence === null || filter.isDefault
-        ? []
-        : await makeGroups(evidence, filter, new KeyFinder(server), commands, progress, applied.isSet);
+    const [groups] = evidence === null ? [] : await makeGroups(evidence, filter, new KeyFinder(server), commands, progress, applied.isSet);
     return {
       node,
       path,

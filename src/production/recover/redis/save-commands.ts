@@ -126,7 +126,6 @@ async function examineKeys(
   writes.onCheckpoint = ({ entityWrites = [] }) => {
     for (const write of entityWrites) winnerEntities.push(write);
   };
-  writes.track(keys);
   let allocations: readonly Allocation[] = [];
   if ((await refresh()) === null) {
     await readStates(keys, loser, winner, followWinner);

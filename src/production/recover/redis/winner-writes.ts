@@ -45,8 +45,8 @@ export class WinnerWrites {
   readonly entities: WinnerEntities;
   readonly #winner: Server;
   readonly #finder: KeyFinder;
-  /** For each key of interest, the databases in which it was written. */
-  readonly #written = new Map<number, Set<number | null> | null>();
+  /** By the hash of a key, the databases in which it was written. */
+  readonly #written = new Map<number, readonly (number | null)[]>();
   readonly #entityWrites = new Set<string>();
   readonly #marker: string | undefined;
   #readAtMs = Number.NEGATIVE_INFINITY;
@@ -61,21 +61,15 @@ export class WinnerWrites {
     this.#finder = new KeyFinder(winner);
   }
 
-  /** Only these keys are noted. */
-  track(keys: readonly Place[]): void {
-    for (const { key } of keys) this.#written.set(hashOfKey(key), null);
-  }
-
   has({ database, key }: Place): boolean {
-    const databases = this.#written.get(hashOfKey(key));
-    return databases != null && (databases.has(database) || databases.has(null));
+    return this.#written.get(hashOfKey(key))?.some((one) => one === null || one === database) ?? false;
   }
 
-  /** Returns whether the key is tracked, and was not known to be written. */
+  /** Returns whether the key was not known to be written. */
   #note(keyHash: number, database: number | null): boolean {
-    const databases = this.#written.get(keyHash);
-    if (databases === undefined || databases?.has(database) === true) return false;
-    this.#written.set(keyHash, (databases ?? new Set<number | null>()).add(database));
+    const databases = this.#written.get(keyHash) ?? [];
+    if (databases.includes(database)) return false;
+    this.#written.set(keyHash, [...databases, database]);
     return true;
   }
 
