@@ -143,9 +143,12 @@ async function runFork(fork: number) {
   for (const { workload, base, won } of ledgers)
     expect(faultsOf(base, won, await versionsIn(winner, workload.schema)), 'a dry run').toEqual([]);
   const byFile = async () => expect((await psql(split.winner, split.reapplySql()[0]?.path)).code).toBe(0);
-  await beside(fork % 2 === 0 ? succeeds('recover reapply lightcone-recovery --apply', [0, 3]) : byFile());
+  await beside(
+    fork % 2 === 0 ? succeeds(`recover reapply lightcone-recovery --apply${fork % 4 === 0 ? ' --only *' : ''}`, [0, 3]) : byFile(),
+  );
   await beside(Promise.resolve());
-  await succeeds('recover reapply lightcone-recovery --apply');
+  // A filter that takes every table makes the groups again, and must agree with the earlier run and its ledger.
+  await succeeds(`recover reapply lightcone-recovery --apply${fork % 3 === 0 ? ' --only *' : ''}`);
   for (const { payments } of ledgers) await payments.play(winner, 8, 8);
   expect(await runAsRole(split.winner, 'shop', 'pg_dump', '-f', split.stage.path('dump.sql'))).toMatchObject({ code: 0, err: '' });
   return { ledgers, lone, winner, configurationFaults, report: `${split.folder}/reapply.jsonl` };
