@@ -1,5 +1,7 @@
 /** `reapply --only`, `--except` and `--partial` on PostgreSQL, and what is left out by default. */
 import { describe, expect, it } from 'vitest';
+import { commandsFor } from '../../tools/drills/recover/postgres-scenes.ts';
+import type { PostgresServer } from '../../tools/drills/table/postgres-servers.ts';
 import { missingFor } from '../../tools/drills/table/programs.ts';
 import { connect, psql, splitPostgres } from '../support/split-postgres.ts';
 
@@ -109,6 +111,25 @@ describe.skipIf(missingFor('postgres').length > 0)('the filters of reapply on Po
     expect([await values('user_id', 'addresses'), await values('name', 'entries')]).toEqual([[], ['ann']]);
   });
 
+  it('a transaction that two losers share stays out, because one of them may have undone it', async () => {
+    let second: PostgresServer | undefined;
+    const split = await splitPostgres(['CREATE TABLE users (name text); CREATE TABLE notes (text text)'], async (old) => {
+      second = await old.standby();
+    });
+    const { stage, loser, winner } = split;
+    const third = second as PostgresServer;
+    await loser.sql("INSERT INTO users VALUES ('ann'), ('bob')");
+    await third.catchUp(loser);
+    await third.promote();
+    await loser.sql("DELETE FROM users WHERE name = 'ann'", "INSERT INTO notes VALUES ('kept')");
+    await third.sql("DELETE FROM users WHERE name = 'bob'");
+    const hosts = { ...commandsFor(stage, loser.port, loser.data), ...commandsFor(stage, third.port, third.data) };
+    stage.write('hosts.json', JSON.stringify({ recover: 1, hosts }));
+    expect(await split.lightcone(`${split.applying} ${third.address('postgres')} --hosts hosts.json`)).toMatchObject({ code: 0 });
+    expect((await split.lightcone('recover reapply lightcone-recovery --apply')).out).toContain('1 transaction put back');
+    expect([await winner.sql('SELECT count(*) FROM users'), await winner.sql('SELECT text FROM notes')]).toEqual(['0', 'kept']);
+  });
+
   it('a transaction that a filter cuts is named and held back, and --partial puts its remainder back once', async () => {
     const order = (name: string, more: string) => `INSERT INTO orders (name, product) VALUES ('${name}', 'tea'); ${more}`;
     const sell = "UPDATE products SET note = (SELECT string_agg(md5(random()::text), '') FROM generate_series(1, 500))";
@@ -133,7 +154,7 @@ describe.skipIf(missingFor('postgres').length > 0)('the filters of reapply on Po
     await client.query('DELETE FROM gifts');
     expect(await reapply('--only gifts --partial --apply')).toContain('0 transactions put back, 1 put back earlier');
     expect(await reapply('--apply')).toMatch(
-      /4 partly put back by a run with another filter.*gifts 0 0 0 0 1 more in groups that are partly back/,
+      /4 in groups that a run with another filter has partly put back.*gifts 0 0 0 0 1 more in groups that are partly back/,
     );
     await psql(split.winner, split.reapplySql()[0]?.path);
     expect([await values('name', 'gifts'), await values('name', 'mails')]).toEqual([[], []]);

@@ -1,7 +1,9 @@
 /** `reapply --only`, `--except` and `--partial` on Redis, and what is left out by default. */
+import { dirname } from 'node:path';
 import { describe, expect, it } from 'vitest';
+import { runInProcess } from '../../src/cli/testing.ts';
 import { redisProgram } from '../../tools/drills/table/redis-servers.ts';
-import { nodeOf, pipeReapplyFile, redisPair } from '../support/split-redis.ts';
+import { catchUp, clientOf, nodeOf, pipeReapplyFile, redisPair } from '../support/split-redis.ts';
 
 const unwrapped = ({ out, err }: { out: string; err: string }) => `${out}${err}`.replace(/\s+/g, ' ');
 
@@ -89,6 +91,23 @@ describe.skipIf(redisProgram === null)('the filters of reapply on Redis (needs r
     expect((await reapply(`redis://some:x@${nodeOf(winner)} --only session:*`)).err).toContain('may not write "session:b"');
     for (const pattern of ['session:*', 'order:*', 'receipt:*']) await reapply(`--only ${pattern} --apply`);
     expect([await other.exists('session:a'), await other.exists('session:b', 'order:9100', 'receipt:kim')]).toEqual([0, 3]);
+  });
+
+  it('a marker stays out if it has lost its deadline, and so does what two losers both wrote', async () => {
+    const { stage, loser, winner, folder, own, other, fork, reapply } = await redisPair();
+    const second = await loser.replica();
+    const third = clientOf(stage, second);
+    await fork();
+    await own.set('user:ann', 'shared');
+    await catchUp(stage, second, loser);
+    await second.call('REPLICAOF NO ONE');
+    await third.pipeline().del('user:ann').set('seen:7001', 'yes', 'EX', 3600, 'NX').set('charge:bob', '{"event":7001}').exec();
+    await own.pipeline().set('seen:7001', 'yes', 'EX', 3600, 'NX').set('charge:eve', '{"event":7001}').set('note:kim', 'kept').exec();
+    await own.pipeline().set('hook:joe', 'busy', 'EX', 60, 'NX').set('hook:joe', 'done').exec();
+    const addresses = [loser, winner, second].map((server) => `redis://${nodeOf(server)}`).join(' ');
+    expect((await runInProcess(`recover ${addresses} --apply --keep ${nodeOf(winner)} --folder ${dirname(folder)}`)).code).toBe(0);
+    expect(unwrapped(await reapply('--apply'))).toContain('another losing side has written the same key or entity');
+    expect([await other.exists('user:ann', 'charge:bob', 'charge:eve', 'hook:joe'), await other.get('note:kim')]).toEqual([0, 'kept']);
   });
 
   it('a transaction that a filter cuts is named and held back, and --partial puts its remainder back once', async () => {

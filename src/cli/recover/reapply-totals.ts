@@ -12,7 +12,7 @@ type Cause = SkipCause | 'busy';
 
 const CAUSE_LABELS: { readonly [cause in Cause]: string } = {
   cut: 'that a filter would cut in two',
-  'partly-earlier': 'partly put back by a run with another filter',
+  'partly-earlier': 'in groups that a run with another filter has partly put back',
   conflict: 'in conflict with the winner',
   'shared-number': 'with a number that both sides gave out, or may give out',
   unacknowledged: 'possibly never acknowledged',

@@ -83,6 +83,11 @@ export class WinnerEntities {
     if (counts && !this.#firstKeys.has(entity)) this.#firstKeys.set(entity, key ?? entity);
   }
 
+  /** Returns a key with an entity that is among the references. */
+  findKey(references: readonly string[]): string | undefined {
+    return references.map((name) => this.#firstKeys.get(name)).find((key) => key !== undefined);
+  }
+
   /** Returns why a group with these references is held back, or null. */
   findShared(references: Iterable<string>): string | null {
     const shared = [...references].find((name) => this.#firstKeys.has(name));

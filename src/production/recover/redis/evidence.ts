@@ -54,10 +54,10 @@ export async function* readTransactions(path: string): AsyncGenerator<Transactio
 }
 
 /** Whether the loser created the key with NX or a TTL. It may be a lock that was since released, or a marker of held-back work. */
-export const isClaim = ({ loser, winner, wasDeleted, wasSetIfAbsent }: Partial<GroupKey>): boolean =>
+export const isClaim = ({ loser, winner, wasDeleted, wasSetIfAbsent, hadDeadline, wasStructured }: Partial<GroupKey>): boolean =>
   loser !== undefined &&
   loser.type !== 'none' &&
-  (loser.deadline > 0 || wasSetIfAbsent === true) &&
+  (loser.deadline > 0 || wasSetIfAbsent === true || (hadDeadline === true && wasStructured !== true)) &&
   (winner?.type === 'none' || wasDeleted === true);
 
 /** Whether a left-out key still holds back the writes that contain its ids. Nothing can rely on a plain string that expires. */

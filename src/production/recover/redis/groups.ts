@@ -67,7 +67,7 @@ const PLAIN = /^(M?SET(NX|EX)?|PSETEX|GETSET|DEL|UNLINK|P?EXPIRE(AT)?|PERSIST)$/
 
 const CLAIM_ADVICE = 'that may be a lock or a marker, so name it with --only, or with --except and --partial';
 
-const idOf = ({ database, key }: Place): string => `${database} ${key.toString('latin1')}`;
+export const idOf = ({ database, key }: Place): string => `${database} ${key.toString('latin1')}`;
 
 export function reasonOf({ keys, reason }: Group): string | null {
   const key = keys.find(({ conflict }) => conflict !== null);
@@ -80,7 +80,7 @@ function noteCommand(key: GroupKey, command: Command): void {
   key.wasDeleted ||= name === 'DEL' || name === 'UNLINK';
   key.hadDeadline ||= setsDeadline(command);
   key.wasStructured ||= !PLAIN.test(name);
-  key.wasSetIfAbsent = setsIfAbsent(command) || (key.wasSetIfAbsent === true && /SET|EXPIRE|PERSIST/.test(name));
+  key.wasSetIfAbsent = setsIfAbsent(command) || (key.wasSetIfAbsent === true && !/DEL|UNLINK|INCR|DECR/.test(name));
 }
 
 export const namesIn = (transaction: Transaction): string => [...new Set(transaction.map(({ command }) => nameOf(command)))].join(' and ');

@@ -18,6 +18,7 @@ import { fitsScript, markerOf, SCRIPT, SKIPPED, scriptCall } from './group-scrip
 import { KeyFinder } from './keys.ts';
 import { Link } from './link.ts';
 import { lockAt } from './lock.ts';
+import { readOtherLosers } from './other-losers.ts';
 import { CHANGED, causeOf, MAY_REVIVE, NEEDS_HELD_ID } from './reasons.ts';
 import { KEPT_HISTORY } from './resync.ts';
 import { grantFor, missingRights, TO_COMPARE, TO_REAPPLY } from './rights.ts';
@@ -168,12 +169,20 @@ function prepare(request: ReapplyRequest, server: Server, link: Link, node: stri
   });
 }
 
-async function reapplySave(request: ReapplyRequest, server: Server, link: Link, prepared: Prepared): Promise<void> {
+async function reapplySave(
+  request: ReapplyRequest,
+  server: Server,
+  link: Link,
+  prepared: Prepared,
+  all: readonly Prepared[],
+): Promise<void> {
   const [{ isDryRun, filter }, { node, path, version, regrouped, writes, applied }] = [request, prepared];
   let done = 0;
   const progress = (): void => request.progress(`${isDryRun ? 'checking' : 'putting back'} the writes of ${node}: group ${done + 1}`);
   await link.call(['SCRIPT', 'LOAD', SCRIPT]);
   const room = new Room(server);
+  const others = all.filter((other) => other.node !== node && other.version >= 3).map((other) => other.path);
+  const conflictWithLosers = readOtherLosers(others, filter);
   const states = new Map<number, Verdict[0]>();
   // An interruption must not stop the removal of temporary keys, so this reports no progress.
   if (!isDryRun) link.afterSend = (bytes) => writes.catchUpIfDue(() => undefined, bytes);
@@ -188,11 +197,12 @@ async function reapplySave(request: ReapplyRequest, server: Server, link: Link, 
       }
       await writes.catchUpIfDue(progress);
       const staged = fitsScript(group) ? null : new StagedGroup(link, id, group, progress);
+      const held = group.reason ?? conflictWithLosers(group);
       const known: Verdict | null =
         applied.verdictOn(group) ??
-        (group.reason === null
+        (held === null
           ? (conflictSinceSave(writes, group) ?? checkNeeds(group, states) ?? (await room.verdictOn(group, isDryRun)))
-          : ['skipped', group.reason]);
+          : ['skipped', held]);
       if (known !== null && !isDryRun) await staged?.removeStaged();
       const [state, reason] =
         known ??
@@ -245,7 +255,8 @@ export async function reapplyRedis(request: ReapplyRequest): Promise<void> {
     // An earlier release did not record the keys of the groups that it held back.
     if (histories.size > 0 && [...histories.values()].every(({ version }) => version >= 3))
       request.filter.checkPatterns('key that either side has written since the fork');
-    for (const prepared of histories.values()) await Link.use(server, (link) => reapplySave(request, server, link, prepared));
+    for (const prepared of histories.values())
+      await Link.use(server, (link) => reapplySave(request, server, link, prepared, [...histories.values()]));
   } finally {
     server.close();
   }

@@ -2,6 +2,7 @@
 import type { SkipCause } from '../saved-recovery.ts';
 
 export const BOTH_WROTE = 'both sides wrote this key';
+export const BOTH_LOSERS = 'another losing side has written the same key or entity';
 export const SAME_ENTITY = 'it names an entity that the winner has written since the fork';
 export const CHANGED = 'it has changed since it was saved';
 export const NEEDS_HELD_ID = 'it contains a number or id from a write that is not put back, which the winner may have given out too';

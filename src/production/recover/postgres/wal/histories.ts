@@ -56,9 +56,9 @@ export class HistoryReader {
     }
     // The WAL before the fork is the same on both sides, and one may have more of it.
     const source = lost.start.horizon === null || (kept.start.horizon !== null && lost.start.position <= kept.start.position) ? lost : kept;
-    // Of two losers, the one with the lower name keeps what they share. If their fork is unknown, they may share everything.
+    // What two losers share is held back, because either may have undone it since. If their fork is unknown, they may share everything.
     const shared = Object.entries(loser[1].forks)
-      .filter(([node]) => node !== winner[0].node && node < loser[0].node)
+      .filter(([node]) => node !== winner[0].node)
       .map(([node, other]) => ({ node, until: other?.position ?? Number.POSITIVE_INFINITY }));
     const follow = async ({ server, files }: typeof lost): Promise<Followed> => {
       const since = new SinceFork(fork, source.start.horizon, shared);

@@ -51,5 +51,9 @@ it('a transaction that is older than the WAL, or that another loser has too, is 
     since.written(xid, FILE, 0, i + 1);
     end(since, xid, FORK + i);
   }
-  expect(holdsOf(since)).toEqual(['it may have begun before the oldest WAL that is left', 'it is saved from a:1 too', null]);
+  expect(holdsOf(since)).toEqual([
+    'it may have begun before the oldest WAL that is left',
+    'the losing side a:1 has it too, and may have undone it',
+    null,
+  ]);
 });

@@ -19,7 +19,7 @@ const EMPTY = new FileHistory();
 
 export const databaseOf = (file: string): string => file.slice(0, file.indexOf('/'));
 
-/** Another loser has the same WAL up to a position. Its transactions must not be put back twice. */
+/** Another loser has the same WAL up to a position. */
 export interface SharedHistory {
   readonly node: string;
   readonly until: number;
@@ -117,7 +117,8 @@ export class SinceFork implements WalListener {
     const transaction = this.transactions.add(database, xids, timeMs, position);
     if (this.#horizon !== null && precedes(xid, this.#horizon))
       this.transactions.hold(transaction, 'it may have begun before the oldest WAL that is left');
-    for (const { node, until } of this.#shared) if (position < until) this.transactions.hold(transaction, `it is saved from ${node} too`);
+    for (const { node, until } of this.#shared)
+      if (position < until) this.transactions.hold(transaction, `the losing side ${node} has it too, and may have undone it`);
     if (dropped.length > 0) this.#dropped.set(transaction, dropped);
     for (let at = 0; at < writes.length; at += WRITE_FIELDS)
       this.#commit(transaction, fileAt(at), writes[at + 2] as number, writes[at + 3] as number, (writes[at] as number) % INDEX_CHANGES);
