@@ -56,6 +56,11 @@ describe.skipIf(redisProgram === null)('recover on Redis (needs redis-server)', 
       'alice:mail',
       'alice',
       'tainted',
+      // The new key with a deadline is left out by default, which holds its transaction back.
+      'session',
+      'session',
+      'moved',
+      'moved',
       'temporary',
     ]);
     expect(readFileSync(savedFiles(folder, 'dump.rdb')[0] as string, 'latin1')).toContain('only in the copy');
@@ -67,11 +72,11 @@ describe.skipIf(redisProgram === null)('recover on Redis (needs redis-server)', 
       input,
       encoding: 'utf8',
     });
-    expect(replay.stdout).toContain('errors: 6');
-    // An EXPIRE may delete, so the file leaves the three new keys to the command.
-    expect(replay.stderr.match(/created and deleted/g)).toHaveLength(3);
+    expect(replay.stdout).toContain('errors: 5');
+    // An EXPIRE may delete, so the file leaves the two new keys to the command.
+    expect(replay.stderr.match(/created and deleted/g)).toHaveLength(2);
     expect(replay.stderr).toContain('1 of the transactions need `lightcone recover reapply`');
-    expect((await runInProcess(`recover reapply ${folder} --apply`)).out).toContain(
+    expect((await runInProcess(`recover reapply ${folder} --only * --apply`)).out).toContain(
       '4 transactions put back, 2 put back earlier, 7 skipped',
     );
     expect(replay.stderr).toContain('skipped, because it has changed since it was saved: "raced"');
