@@ -50,19 +50,9 @@ describe.skipIf(redisProgram === null)('recover on Redis (needs redis-server)', 
     const folder = stage.path('lightcone-recovery/1');
     const lines = savedLines<{ database: number; command: string[]; conflict: string | null }>(folder, 'commands.jsonl');
     expect(new Set(lines.map(({ database }) => database))).toEqual(new Set([3]));
-    expect(lines.flatMap(({ command, conflict }) => (conflict === null ? [] : [command[1]]))).toEqual([
-      'alice',
-      'tainted',
-      'alice:mail',
-      'alice',
-      'tainted',
-      // The new key with a deadline is left out by default, which holds its transaction back.
-      'session',
-      'session',
-      'moved',
-      'moved',
-      'temporary',
-    ]);
+    const held = lines.flatMap(({ command, conflict }) => (conflict === null ? [] : [command[1]]));
+    // The new key with a deadline is left out by default, which holds its transaction back.
+    expect(held.join(' ')).toBe('alice tainted alice:mail alice tainted session session moved moved temporary');
     expect(readFileSync(savedFiles(folder, 'dump.rdb')[0] as string, 'latin1')).toContain('only in the copy');
     await other.pipeline().set('raced', 'winner').expire('lock', 3600).exec();
     // Reads move the entries of a growing hash table.
