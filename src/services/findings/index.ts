@@ -4,5 +4,5 @@ export { causeKeyOf, FindingList } from './finding-list.ts';
 export type { AcceptedFinding, JudgedSearch, RolloutCoverage, SearchOutcome } from './outcome.ts';
 export { answerLines, describeReviewItem, howToSettle, outcomeLines, reviewCount, reviewSection } from './outcome-lines.ts';
 export { countPlaces, describePlace, describeState, placeLines } from './place-lines.ts';
-export { remedyLines, sortRemedies } from './remedy-lines.ts';
+export { bestRemedyLines, remedyLines, sortRemedies } from './remedy-lines.ts';
 export { checkOnly, checkOperationCount } from './search-request.ts';

@@ -24,3 +24,15 @@ export function remedyLines(remedies: readonly Remedy[], width: number, indent =
     ];
   });
 }
+
+/** The best remedy, for the short report. Empty if every remedy failed. */
+export function bestRemedyLines(remedies: readonly Remedy[], width: number, indent = ''): readonly string[] {
+  const [best] = sortRemedies(remedies);
+  if (best === undefined || best.status === 'fails') return [];
+  const { status, advice, inFramework, followUp, code } = best;
+  const text = [advice, inFramework, followUp].filter((sentence) => sentence !== undefined).join(' ');
+  return [
+    ...wrap(indent, `Remedy (${status === 'works' ? 'tried, works' : 'not tried'}): ${text}`, `${indent}  `, width),
+    ...(inFramework === undefined ? code.map((line) => `${indent}    ${line}`) : []),
+  ];
+}

@@ -33,6 +33,10 @@ export interface Remedy {
   readonly status: 'works' | 'fails' | 'not-tried' | 'pending';
   /** What to change, in whole sentences. */
   readonly advice: string;
+  /** The call or setting that does it in the application's framework, as a sentence. Absent if the framework is not known. */
+  readonly inFramework?: string;
+  /** What the code must also do for the remedy to work, such as retrying a transaction, as a sentence. */
+  readonly followUp?: string;
   /** Statements to copy. They must not be wrapped or cut. */
   readonly code: readonly string[];
   /** What its trial has shown, or why there was no trial, in whole sentences. */
