@@ -26,7 +26,13 @@ async function lightcone(words: readonly string[], onOutput?: (text: string) => 
   const child = spawn(node, [join(root, 'bin', 'lightcone.js'), ...words], {
     cwd: root,
     stdio: ['ignore', 'pipe', onOutput === undefined ? 'ignore' : 'inherit'],
-    env: { ...process.env, LIGHTCONE_PARENT: String(process.pid), GITHUB_ACTIONS: undefined, GITHUB_STEP_SUMMARY: undefined },
+    env: {
+      ...process.env,
+      COLUMNS: String(process.stdout.columns ?? process.env.COLUMNS ?? WIDTH),
+      LIGHTCONE_PARENT: String(process.pid),
+      GITHUB_ACTIONS: undefined,
+      GITHUB_STEP_SUMMARY: undefined,
+    },
   });
   let output = '';
   child.stdout?.setEncoding('utf8').on('data', (text: string) => {
@@ -45,13 +51,13 @@ function fail(words: readonly string[], expected: string, { exit }: Ended): void
 }
 
 const validating = lightcone(['validate', '--json']);
-say('1. A race. Each customer of a small shop may redeem a voucher once. Lightcone gets the shop and one request, but no assertion.');
-console.log(`\n$ ${rerunCommand(SEARCH, {})}`);
+say('1. A shop lets each customer redeem one voucher. Lightcone gets no assertion.');
+console.log(`$ ${rerunCommand(SEARCH, {})}`);
 const search = await lightcone(SEARCH, (text) => process.stdout.write(text));
 
 console.log();
-say('2. A cluster. Five simulated Raft nodes go through partitions and crashes.');
-console.log(`\n$ ${rerunCommand(['validate'], {})}`);
+say('2. Five simulated Raft nodes go through partitions and crashes.');
+console.log(`$ ${rerunCommand(['validate'], {})}`);
 const validation = await validating;
 if (validation.exit === exitCodes.pass) say(summaryInWords('raft', JSON.parse(validation.output).results));
 else fail(['validate'], 'pass', validation);
@@ -59,6 +65,6 @@ else fail(['validate'], 'pass', validation);
 if (search.exit !== exitCodes.violation || !search.output.includes(WORKING_REMEDY)) fail(SEARCH, 'find a race and its remedy', search);
 if (process.exitCode === undefined) {
   console.log();
-  say('Both went as expected. Next, install Lightcone in your own backend (docs/tutorial.md), and run this there:');
-  console.log(`\n  ${rerunCommand(['record'], {})}`);
+  say('Next, install Lightcone in your own backend (docs/tutorial.md), and run:');
+  console.log(`  ${rerunCommand(['record'], {})}`);
 }

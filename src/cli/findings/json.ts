@@ -12,22 +12,26 @@ import {
 import type { Report, ReportedFinding, Summary } from './report.ts';
 
 /** JSON is printed at the end, so a pending trial will not come. */
-const remedyJson = ({ kind, status, advice, code, result, query }: Remedy): object => ({
+const remedyJson = ({ kind, status, advice, inFramework, followUp, code, result, query }: Remedy): object => ({
   kind,
   status: status === 'pending' ? 'not-tried' : status,
   advice,
+  in_framework: inFramework ?? null,
+  follow_up: followUp ?? null,
   code,
   result,
   query: query ?? null,
 });
 
 export function findingJson({ finding, seed, fields, rerun }: ReportedFinding): object {
-  const { name, aliases = [], kind, summary, details, cause = null, remedies = [] } = finding;
+  const { name, aliases = [], kind, summary, details, cause = null, remedies = [], requests = [], impact = 'other' } = finding;
   return {
     name,
     aliases,
     kind,
     harm: headlineOf(finding),
+    requests: requests.map(({ operation, route }) => ({ operation, route })),
+    impact,
     summary,
     details,
     cause,

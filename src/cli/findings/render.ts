@@ -14,7 +14,7 @@ const FILE_RENDERERS = {
   },
 };
 
-/** Prints all that has not been printed, as text or as JSON. */
+/** Prints the report, as text or as JSON. */
 export function showReport(io: Io, report: Report): void {
   if (report.args.has('json')) io.out(JSON.stringify(reportJson(report), null, 2));
   else showText(io, report);

@@ -7,7 +7,7 @@ import type { Explanation, PageCommand, PageFinding, StepRole } from '../../verd
 import type { Arguments } from '../shell/arguments.ts';
 import type { Command } from '../shell/rerun.ts';
 import type { Io } from '../shell/verb.ts';
-import type { PrintedFindings } from './printed-findings.ts';
+import type { AnnouncedFindings } from './announced-findings.ts';
 
 /** A step of a finding's run. `source` is such as `shop.py:31` or `pay (shop.js:31)`. */
 export interface LocatedStep {
@@ -77,7 +77,7 @@ export interface Report extends Summary {
   readonly judged: JudgedSearch<DescribedFinding>;
   /** In the order of `judged.findings`. */
   readonly findings: readonly ReportedFinding[];
-  readonly printed: PrintedFindings;
+  readonly announced: AnnouncedFindings;
   readonly seconds: number;
   /** The command of this search, if it had `--only`. */
   readonly only?: Command | undefined;

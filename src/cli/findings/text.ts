@@ -2,32 +2,28 @@
 
 import {
   answerLines,
+  type Detail,
   describeReviewItem,
   howToSettle,
   outcomeLines,
-  placeLines,
-  placesOfCause,
-  remedyLines,
   reviewCount,
   type SearchOutcome,
 } from '../../services/findings/index.ts';
-import { acceptLine, type DescribedFinding, exactNameOf, headlineOf, type ReviewItem } from '../../services/race-search/index.ts';
+import { acceptLine, type DescribedFinding, exactNameOf, minorReasonOf, type ReviewItem } from '../../services/race-search/index.ts';
 import { notTestedLines } from '../../verdicts/report/index.ts';
 import { counted, wrapped } from '../shell/report.ts';
 import type { Io } from '../shell/verb.ts';
-import { findingLines, type Layout, runSection, terminalLayout } from './finding-layout.ts';
+import { findingLines, type Layout, minorLine, runSection, terminalLayout } from './finding-layout.ts';
 import type { Report, ReportedFinding, Summary } from './report.ts';
 
 const INDENT = '  ';
 const BELOW_VERDICT = '        ';
-const HOW_TO_CHECK_A_FIX = "To check a fix, run its finding's command. --write-test FILE makes it a test.";
 
 export const howToAccept = (finding: DescribedFinding): string => `If this is intended: ${acceptLine(exactNameOf(finding))}`;
 
-export function showOutcome(io: Io, outcome: SearchOutcome, indent: string, isVerbose = false): void {
+export function showOutcome(io: Io, outcome: SearchOutcome, indent: string, detail: Detail = 'usual'): void {
   const hasCommand = (line: string): boolean => outcome.unconfirmed.some(({ rerun }) => rerun !== undefined && line.endsWith(rerun));
-  for (const line of outcomeLines(outcome, placeLines(outcome.comparison?.places, isVerbose)))
-    io.out(hasCommand(line) ? indent + line : wrapped(line, indent, io.width));
+  for (const line of outcomeLines(outcome, detail)) io.out(hasCommand(line) ? indent + line : wrapped(line, indent, io.width));
 }
 
 export function showNotTested(io: Io, notTested: readonly string[] = [], indent = ''): void {
@@ -53,49 +49,44 @@ export function findingText(io: Io, report: Report, reported: ReportedFinding, p
   const { singleVerdictLines, hasOperations } = report;
   const { finding, seed, repeats, rerun, furtherCommands } = reported;
   const run = (most: number): readonly string[] => reported.runLines(io, most);
-  const body =
-    singleVerdictLines === undefined ? findingLines(finding, position, run, layout) : runSection(run, layout, singleVerdictLines);
-  return [
-    ...(finding.isOtherRace ? [...answerLines(report.judged.comparison), 'Another finding:'] : []),
-    body.join('\n'),
-    ...(repeats === undefined ? [] : [`Seen in ${repeats.seen} of ${counted(repeats.tried, 'run')}.`]),
-    ...(hasOperations ? [howToAccept(finding)] : []),
-    seed === null ? `Again: ${rerun}` : `Seed ${seed}; again: ${rerun}`,
-    ...furtherCommands.map(({ label, text }) => `${label}: ${text}`),
-  ].join('\n');
+  const isSingle = singleVerdictLines !== undefined;
+  const body = isSingle ? runSection(run, layout, singleVerdictLines) : findingLines(finding, position, run, layout);
+  const commands = [
+    ...(layout.isVerbose && repeats !== undefined ? [`Seen in ${repeats.seen} of ${counted(repeats.tried, 'run')}.`] : []),
+    ...(hasOperations && (layout.isVerbose || isSingle) ? [howToAccept(finding)] : []),
+    seed === null ? `Check your fix: ${rerun}` : `Seed ${seed}; again: ${rerun}`,
+    ...(seed === null && !layout.isVerbose ? [] : furtherCommands).map(({ label, text }) => `${label}: ${text}`),
+  ];
+  return [...body, ...commands.map((line) => (isSingle ? line : INDENT + line))].join('\n');
 }
 
-export function showFinding(io: Io, report: Report, reported: ReportedFinding, layout: Layout): void {
-  const text = findingText(io, report, reported, String(report.printed.numberOf(reported.finding, report.judged.findings)), layout);
-  io.out(report.singleVerdictLines === undefined ? `\n${text}` : text);
-}
-
-export function showUnprinted(io: Io, report: Report, layout: Layout): void {
-  for (const reported of report.findings) if (!report.printed.has(reported.finding)) showFinding(io, report, reported, layout);
-}
-
-/** The short list that ends the output, with what has changed since each finding was printed. */
-function showFindingList(io: Io, { judged, findings, printed, scope, result, engines, args }: Report, layout: Layout): void {
-  const numberOf = (finding: DescribedFinding): number => printed.numberOf(finding, judged.findings);
-  io.out('');
-  io.out(`VIOLATION  ${counted(findings.length, 'finding')} in ${scope}${reviewCount(judged.review)}`);
-  for (const line of answerLines(judged.comparison)) io.out(wrapped(line, INDENT, io.width));
-  for (const { finding, rerun } of findings.toSorted((a, b) => numberOf(a.finding) - numberOf(b.finding))) {
-    const number = `${INDENT}${numberOf(finding)}. `;
-    const indent = ' '.repeat(number.length);
-    io.out(number + finding.name + (finding.isOtherRace ? ' (not the target of --only)' : ''));
-    io.out(wrapped(headlineOf(finding), indent, io.width));
-    const places = placesOfCause(finding);
-    if (places.length > 0) io.out(wrapped(`at ${places.join(' and ')}`, indent, io.width));
-    for (const line of printed.changesOf(finding, rerun)) io.out(indent + line);
-    for (const line of remedyLines(printed.unprintedRemedies(finding, layout), io.width, indent)) io.out(line);
+/** The first finding is always shown with its steps, so that `--only` explains a minor finding. */
+function showFindings(io: Io, report: Report, layout: Layout): void {
+  const isShort = (index: number): boolean =>
+    index > 0 && !layout.isVerbose && minorReasonOf((report.findings[index] as ReportedFinding).finding) !== undefined;
+  for (const [index, reported] of report.findings.entries()) {
+    if (!isShort(index) || !isShort(index - 1)) io.out('');
+    if (reported.finding.isOtherRace && report.findings[index - 1]?.finding.isOtherRace !== true)
+      io.out([...answerLines(report.judged.comparison), 'Other findings, not the target of --only:'].join('\n'));
+    const position = String(index + 1);
+    io.out(isShort(index) ? minorLine(reported.finding, position) : findingText(io, report, reported, position, layout));
   }
-  for (const line of printed.withdrawnFrom(judged)) io.out(wrapped(line, INDENT, io.width));
-  io.out(wrapped(HOW_TO_CHECK_A_FIX, INDENT, io.width));
-  const comparison = judged.comparison && { ...judged.comparison, asked: undefined, gone: undefined };
-  showOutcome(io, { ...judged, comparison }, INDENT, args.has('verbose'));
-  showEngines(io, engines, INDENT);
-  showNotTested(io, result.notTested, INDENT);
+}
+
+/** After a violation, what was not tested matters less than after a pass. Only `--verbose` lists it. */
+function showVerdict(io: Io, { judged, findings, announced, scope, result, engines, hasOperations }: Report, { isVerbose }: Layout): void {
+  const { notTested = [] } = result;
+  io.out(`\nVIOLATION  ${counted(findings.length, 'finding')} in ${scope}${reviewCount(judged.review)}`);
+  for (const line of announced.withdrawnFrom(judged)) io.out(wrapped(line, INDENT, io.width));
+  showOutcome(io, judged, INDENT, isVerbose ? 'all' : 'least');
+  if (isVerbose) showEngines(io, engines, INDENT);
+  if (isVerbose) showNotTested(io, notTested, INDENT);
+  else {
+    const limits = notTested.length === 0 ? '' : ', and what was not tested';
+    io.out(wrapped(`--verbose and --html FILE show the whole run and all remedies${limits}.`, INDENT, io.width));
+    const [only] = findings.length === 1 ? findings : [];
+    if (hasOperations) io.out(INDENT + (only ? howToAccept(only.finding) : `If a finding is intended: ${acceptLine('ITS NAME')}`));
+  }
   showReview(io, judged.review);
 }
 
@@ -108,7 +99,7 @@ export function showNoViolation(io: Io, summary: Summary | Report, outcome?: Sea
   else if (shortReason !== undefined) io.out(`UNKNOWN ${shortReason}; ${found}`);
   else io.out(`UNKNOWN ${wrapped(result.reason ?? '', BELOW_VERDICT, io.width).trimStart()}\n${BELOW_VERDICT}${found}`);
   for (const line of withdrawn) io.out(wrapped(line, BELOW_VERDICT, io.width));
-  if (outcome !== undefined) showOutcome(io, outcome, BELOW_VERDICT, 'args' in summary && summary.args.has('verbose'));
+  if (outcome !== undefined) showOutcome(io, outcome, BELOW_VERDICT, 'args' in summary && summary.args.has('verbose') ? 'all' : 'usual');
   summary.showStatistics?.(io);
   showEngines(io, engines, BELOW_VERDICT);
   showNotTested(io, result.notTested, BELOW_VERDICT);
@@ -117,12 +108,15 @@ export function showNoViolation(io: Io, summary: Summary | Report, outcome?: Sea
   io.out(`${isIncomplete ? 'To cover the rest' : 'Again'}: ${rerun}`);
 }
 
-/** All that has not been printed. */
-export function showText(io: Io, report: Report): void {
-  const { judged, printed, args } = report;
-  if (judged.findings.length === 0) return showNoViolation(io, report, judged, printed.withdrawnFrom(judged));
-  const layout = terminalLayout(io, args);
-  showUnprinted(io, report, layout);
-  if (report.singleVerdictLines === undefined) showFindingList(io, report, layout);
-  else showReview(io, judged.review);
+export function showText(given: Io, report: Report): void {
+  const { judged, announced, args, findings, singleVerdictLines } = report;
+  const layout = terminalLayout(given, args);
+  const io = { ...given, width: layout.width };
+  if (findings[0] === undefined) return showNoViolation(io, report, judged, announced.withdrawnFrom(judged));
+  if (singleVerdictLines === undefined) {
+    showFindings(io, report, layout);
+    return showVerdict(io, report, layout);
+  }
+  io.out(findingText(io, report, findings[0], '1', layout));
+  showReview(io, judged.review);
 }

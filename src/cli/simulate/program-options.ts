@@ -26,8 +26,8 @@ export function refuseOptionsOfOperations(args: Arguments, what: string): void {
 
 function describeSeeds(seeds: SeedsAsked, untilCovered: boolean, hasComparison: boolean, isRollout: boolean): string {
   const which = untilCovered ? `seeds from ${seeds.firstSeed} on until all is covered` : seeds.which;
-  if (isRollout) return `rollouts with ${which}${hasComparison ? ', then the comparison with serial runs' : ''}`;
-  return hasComparison ? `the comparison with serial runs, then ${which}` : which;
+  if (isRollout) return `rollouts with ${which}${hasComparison ? ', then overlapping requests' : ''}`;
+  return hasComparison ? `overlapping requests, then ${which}` : which;
 }
 
 export function searchAsked(file: string, simulated: SearchedProgram, seeds: SeedsAsked, args: Arguments): SearchAsked {

@@ -1,11 +1,11 @@
 /**
- * Reports the findings of a program. Each is explained and printed once, as soon as it is confirmed. The rest of the report is
+ * Reports the findings of a program. Each is announced in one line, and explained as soon as it is confirmed. The report is
  * handed over from the first finding on, and again after each change, so the user gets the latest one however the command ends.
  */
 
 import { exitCodes } from '../../base/core/index.ts';
 import { redactorOf } from '../../services/definition/index.ts';
-import { causeKeyOf } from '../../services/findings/index.ts';
+import { causeKeyOf, describeScope } from '../../services/findings/index.ts';
 import {
   type ExplainedFinding,
   explainFinding,
@@ -17,12 +17,11 @@ import {
   shrinkLimitMs,
   unexplainedFinding,
 } from '../../services/simulated-runner/index.ts';
-import { terminalLayout } from '../findings/finding-layout.ts';
-import { PrintedFindings } from '../findings/printed-findings.ts';
+import { AnnouncedFindings } from '../findings/announced-findings.ts';
 import { withPullRequestOutputs } from '../findings/pull-request/outputs.ts';
 import { renderFiles, showReport } from '../findings/render.ts';
 import type { Report, Summary } from '../findings/report.ts';
-import { showFinding, showOutcome } from '../findings/text.ts';
+import { showOutcome } from '../findings/text.ts';
 import type { Arguments } from '../shell/arguments.ts';
 import { counted } from '../shell/report.ts';
 import { deliverReport, recordOutput } from '../shell/supervision/handover.ts';
@@ -85,13 +84,13 @@ function violationJson({ simulated, searched }: FinishedSearch, first: Explained
 
 function describeSearch({ searched: { comparison, result }, seconds }: FinishedSearch): string {
   const parts = [
-    ...(comparison === undefined ? [] : ['the serial comparison']),
+    ...(comparison === undefined ? [] : [describeScope({ comparison })]),
     ...(result.runs === 0 ? [] : [counted(result.runs, 'seed')]),
   ];
   return `${parts.join(' and ') || 'the first runs'}, in ${seconds.toFixed(1)} s`;
 }
 
-export function reportOf(search: FinishedSearch, summary: Summary, printed: PrintedFindings): Report {
+export function reportOf(search: FinishedSearch, summary: Summary, announced: AnnouncedFindings): Report {
   const { file, simulated, searched, seconds, args } = search;
   return {
     ...summary,
@@ -102,7 +101,7 @@ export function reportOf(search: FinishedSearch, summary: Summary, printed: Prin
     hasOperations: ownOperationsOf(simulated) !== null,
     judged: searched,
     findings: [],
-    printed,
+    announced,
     seconds,
     only: args.has('only') ? simulateCommand(search, { only: args.text('only') }) : undefined,
     args,
@@ -110,7 +109,7 @@ export function reportOf(search: FinishedSearch, summary: Summary, printed: Prin
   };
 }
 
-function violationReport(search: FinishedSearch, explained: readonly ExplainedFinding[], printed: PrintedFindings): Report {
+function violationReport(search: FinishedSearch, explained: readonly ExplainedFinding[], announced: AnnouncedFindings): Report {
   const { simulated, searched, io, rerunOf } = search;
   const first = explained[0] as ExplainedFinding;
   const summary: Summary = {
@@ -124,7 +123,7 @@ function violationReport(search: FinishedSearch, explained: readonly ExplainedFi
     fields: {},
   };
   return {
-    ...reportOf(search, summary, printed),
+    ...reportOf(search, summary, announced),
     findings: explained.map((each) => reportedFinding(search, each, rerunOf(each.finding))),
     singleVerdictLines: isSingle(search) ? countVerdictLines(search) : undefined,
     failureFields: violationJson(search, first, summary.rerun),
@@ -139,7 +138,7 @@ function savedRunFiles({ small }: ExplainedFinding, args: Arguments): PendingRep
 }
 
 export class FindingsReport {
-  readonly printed = new PrintedFindings();
+  readonly announced = new AnnouncedFindings();
   readonly #explainedByCause = new Map<string, ExplainedFinding>();
   #shrinkMsLeft = shrinkLimitMs();
   #isAnnounced = false;
@@ -149,8 +148,8 @@ export class FindingsReport {
     search.io.handOver?.(search.searched.findings.length === 0 ? null : this.#rest(search));
   }
 
-  /** Shrinks, explains and prints the finding. `sharers` findings share the time for shrinking: by default, half is kept for later ones. */
-  async print(search: FinishedSearch, finding: Finding, sharers = 2): Promise<void> {
+  /** Shrinks and explains the finding. `sharers` findings share the time for shrinking: by default, half is kept for later ones. */
+  async explain(search: FinishedSearch, finding: Finding, sharers = 2): Promise<void> {
     const { simulated, io } = search;
     const what = isSingle(search) ? `the failure of seed ${finding.failure.seed}` : finding.name;
     const leftMs = search.endMs - io.nowMs();
@@ -165,25 +164,19 @@ export class FindingsReport {
     });
     this.#shrinkMsLeft -= explained.seconds * 1000;
     this.#explainedByCause.set(causeKeyOf(finding), explained);
-    const layout = terminalLayout(io, search.args, !this.#isAnnounced);
-    this.printed.add(finding, layout);
-    const report = violationReport(search, this.#explainedFindings(search), this.printed);
-    // Nothing slow may come between printing and handing over, or an interruption would print the finding again.
-    const rest = this.#rest(search);
-    if (!search.args.has('json')) showFinding(io, report, reportedFinding(search, explained, search.rerunOf(finding)), layout);
-    io.handOver?.(rest);
+    io.handOver?.(this.#rest(search));
   }
 
-  /** Prints the remaining findings and the summary. Returns the exit code. */
+  /** Explains the remaining findings, and delivers the report. Returns the exit code. */
   async finish(search: FinishedSearch): Promise<number> {
     const { searched, io } = search;
     this.#isAnnounced = true;
     const rest = this.#rest(search);
     announce(search, io);
     io.handOver?.(rest);
-    const remaining = searched.findings.filter((finding) => !this.printed.has(finding));
+    const remaining = searched.findings.filter((finding) => !this.#explainedByCause.has(causeKeyOf(finding)));
     for (const [index, finding] of remaining.entries())
-      await this.print(search, finding, Math.max(1, remaining.slice(index).filter(({ origin }) => origin === 'seed').length));
+      await this.explain(search, finding, Math.max(1, remaining.slice(index).filter(({ origin }) => origin === 'seed').length));
     return io.handOver === undefined ? deliverReport(this.#rest(search), io) : rest.exit;
   }
 
@@ -195,11 +188,11 @@ export class FindingsReport {
     }));
   }
 
-  /** All that has not been printed, and the files. */
+  /** The text and the files. */
   #rest(search: FinishedSearch): PendingReport {
     const { file, args, io } = search;
     const explained = this.#explainedFindings(search);
-    const report = violationReport(search, explained, this.printed);
+    const report = violationReport(search, explained, this.announced);
     const saved = savedRunFiles(explained[0] as ExplainedFinding, args);
     const output = recordOutput(io, (recorded) => {
       if (!this.#isAnnounced) announce(search, recorded);

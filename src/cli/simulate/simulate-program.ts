@@ -24,8 +24,9 @@ import {
   setupLinesOf,
   shrinkLimitMs,
 } from '../../services/simulated-runner/index.ts';
+import type { AnnouncedFindings } from '../findings/announced-findings.ts';
 import { announceEndOfList } from '../findings/end-of-list.ts';
-import type { PrintedFindings } from '../findings/printed-findings.ts';
+import { widthOfReport } from '../findings/finding-layout.ts';
 import { checkOutputFiles, withPullRequestOutputs } from '../findings/pull-request/outputs.ts';
 import { namesInArguments, redactedIo } from '../findings/redacted-io.ts';
 import { renderFiles, showReport } from '../findings/render.ts';
@@ -46,7 +47,7 @@ import { refuseRollouts, searchAtQueue } from './program-queue.ts';
 import { seedsInThreads } from './program-threads.ts';
 import { FindingsReport, type FinishedSearch, reportOf, textIo } from './report-findings.ts';
 import type { SeedsAsked } from './seeds-asked.ts';
-import { announceSearch, showUnwritten, summarizeSeeds } from './simulate-report.ts';
+import { showUnwritten, summarizeSeeds } from './simulate-report.ts';
 import { releaseAsked, releaseForThreads, showRelease } from './upgrade-from.ts';
 
 export interface ProgramSeeds extends SeedsAsked {
@@ -93,8 +94,8 @@ function checkOptions(file: string, given: ProgramSeeds, args: Arguments): void 
 }
 
 function announceProgram(simulated: SearchedProgram, { only, skipSeeds, which }: SearchAsked, io: Io): void {
-  if (only === undefined && !skipSeeds) announceSearch(io, simulated.program.name, which);
-  else io.out(`Simulating ${simulated.program.name}: the comparison with serial runs for ${only ?? 'the likely races'}.`);
+  const what = only ?? (skipSeeds ? 'the likely races' : which);
+  io.out(wrapped(`Simulating ${simulated.program.name}: ${what}.`, '', widthOfReport(io)));
   showRelease(io, simulated);
 }
 
@@ -138,15 +139,14 @@ async function search(file: string, load: () => SearchedProgram, given: ProgramS
       report.handOver(finishedWith(sofar));
     },
     async onConfirmed(finding, sofar) {
-      // Other findings are printed after the status of the `--only` finding.
-      if (finding.isOtherRace) return;
       const pausedMs = io.nowMs();
-      await report.print(finishedWith(sofar), finding);
+      await report.explain(finishedWith(sofar), finding);
       // Shrinking and explaining count only for `--time`.
       startMs += io.nowMs() - pausedMs;
     },
-    onFinding({ name, origin, failure }) {
-      if (keepGoing) textIo(io, args).out(`found ${name} (${origin === 'seed' ? `seed ${failure.seed}` : 'serial comparison'})`);
+    onFinding(finding) {
+      const prefix = finding.origin === 'seed' ? `seed ${finding.failure.seed}: ` : '';
+      if (keepGoing) for (const line of report.announced.announce(finding, widthOfReport(io), { prefix })) textIo(io, args).out(line);
     },
   };
   const release = releaseForThreads(simulated, args);
@@ -161,10 +161,10 @@ async function search(file: string, load: () => SearchedProgram, given: ProgramS
   if (searched.verdict === 'violation') return report.finish(finishedWith(searched));
   // A finding that was handed over may not have been confirmed.
   io.handOver?.(null);
-  return reportNoFinding(finishedWith(searched), asked, report.printed);
+  return reportNoFinding(finishedWith(searched), asked, report.announced);
 }
 
-function reportNoFinding(finished: FinishedSearch, asked: SearchAsked, printed: PrintedFindings): number {
+function reportNoFinding(finished: FinishedSearch, asked: SearchAsked, announced: AnnouncedFindings): number {
   const { simulated, searched, seconds, args, io } = finished;
   const { result, left, review = [] } = searched;
   const { firstSeed, only, skipComparison, untilCovered } = asked;
@@ -181,7 +181,7 @@ function reportNoFinding(finished: FinishedSearch, asked: SearchAsked, printed: 
     program: searched,
     isCovered: hasOperations ? left.length === 0 : undefined,
   });
-  const report = reportOf({ ...finished, searched: io.signal.aborted ? asInterrupted(searched) : searched }, summary, printed);
+  const report = reportOf({ ...finished, searched: io.signal.aborted ? asInterrupted(searched) : searched }, summary, announced);
   const hasPage = review.length > 0;
   showReport(io, report);
   showUnwritten(io, args, hasPage ? ['save'] : ['save', 'html']);

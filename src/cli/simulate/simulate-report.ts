@@ -1,5 +1,6 @@
 /** The output of `simulate`: a pass with its coverage, or a failure that was shrunk and is explained. */
 import type { SmallFailure } from '../../clusters/suites/index.ts';
+import { describeScope } from '../../services/findings/index.ts';
 import {
   type ExplainedRun,
   effectLines,
@@ -61,7 +62,7 @@ export function summarizeSeeds(io: Io, args: Arguments, judged: Judged, searched
   return {
     result,
     exit: exitCodeOf(result.verdict, isInterrupted),
-    scope: program?.comparison === undefined ? seeds : `the serial comparison${runs === 0 ? '' : ` and ${seeds}`}`,
+    scope: program?.comparison === undefined ? seeds : `${describeScope(program)}${runs === 0 ? '' : ` and ${seeds}`}`,
     isInterrupted,
     shortReason: isInterrupted ? 'interrupted' : undefined,
     engines,

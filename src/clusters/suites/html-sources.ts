@@ -162,6 +162,7 @@ function documentOf(subject: Subject, { replay, after }: SmallFailure, { story, 
   return {
     title: `${protocol}: ${invariant} at seed ${plan.seed}`,
     verdict: 'violation',
+    isSimulated: true,
     checks: [
       withExplanation({ check: invariant, result: { verdict: 'violation', anomalies, counterexample: null, stats }, durationMs: 0 }, view),
     ],

@@ -1,5 +1,6 @@
 /** An experiment is plain data: some calls of operations, and how they are ordered or disturbed. Running it gives an outcome. */
 
+import { isObject } from '../../base/core/index.ts';
 import type { Change, Extrapolation, Json } from '../database-changes/index.ts';
 import type { Aim, ServiceStep } from '../steps/index.ts';
 import { embeddedRunOf } from '../stores/index.ts';
@@ -176,8 +177,15 @@ const REFUSALS: readonly (number | null)[] = [401, 403, 419, 440];
 export const refusesLogin = (status: number | null): boolean => REFUSALS.includes(status);
 export const asksToTryAgain = (status: number | null): boolean => status === 425 || status === 429 || status === 503;
 
-export const resultInWords = ({ status, error }: Pick<Answer, 'status' | 'error'>): string =>
-  status !== null ? `status ${status}` : error === null || error === 'LC_TIMEOUT' ? 'no answer' : error;
+/** A recorded request that is refused in a body or by a redirect has an error status in its `Answer`. Returns the status that was sent. */
+const sentStatusIn = (body?: Json): number | null =>
+  isObject(body) && typeof body.refusal === 'string' && typeof body.sentStatus === 'number' ? body.sentStatus : null;
+
+export function resultInWords({ status, error, body }: Pick<Answer, 'status' | 'error'> & Partial<Pick<Answer, 'body'>>): string {
+  const sent = sentStatusIn(body);
+  if (sent !== null) return sent === 0 ? 'no answer' : `status ${sent} with a refusal`;
+  return status !== null ? `status ${status}` : error === null || error === 'LC_TIMEOUT' ? 'no answer' : error;
+}
 
 export interface Refusal extends Pick<OperationCall, 'operation' | 'instance'> {
   readonly status: Answer['status'];

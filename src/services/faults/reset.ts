@@ -8,5 +8,5 @@ export const reset = interruption({
   needs: { ability: 'reset', words: 'with an answer that is lost' },
   stepsIn: (path) => path.filter((step) => !isEmbedded(step.peer) && isWriting(step)),
   inject: (_, runCall) => runCall('reset'),
-  event: (trial) => afterStep(trial, 'its answer is lost'),
+  event: (trial) => afterStep(trial, 'the connection breaks before its answer arrives'),
 });

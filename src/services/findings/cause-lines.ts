@@ -1,8 +1,13 @@
-/** The cause of a finding as text: the statements that conflict, each with its line of source code. */
-import { cutTo, firstLines, wrap } from '../../verdicts/report/index.ts';
-import type { BlamedStatement, DescribedFinding } from '../race-search/index.ts';
+/** The requests of a finding and its cause as text: the statements that conflict, each with its line of source code. */
+import { cutTo, wrap } from '../../verdicts/report/index.ts';
+import { type BlamedStatement, type DescribedFinding, type FindingRequest, headlineOf } from '../race-search/index.ts';
 
-const INDENT = '     ';
+const INDENT = '  ';
+const BELOW_STEP = '       ';
+/** A line of code keeps this many characters, even after a long path. */
+const SHORTEST_CODE = 48;
+/** Three steps show these kinds of cause without a further sentence. */
+const PLAIN_KINDS = ['lost update', 'check-then-act', 'check-then-insert'];
 
 const placeOf = ({ source }: BlamedStatement): string | null => source && `${source.file}:${source.line}`;
 
@@ -11,28 +16,62 @@ export const placesOfCause = ({ cause }: DescribedFinding): readonly string[] =>
   ...new Set((cause?.statements ?? []).flatMap((statement) => (statement.role === 'rival' ? [] : (placeOf(statement) ?? [])))),
 ];
 
-/** A statement and a line of code each get at most `linesEach` lines. Empty if the cause is not known. */
-export function causeLines({ cause }: DescribedFinding, width: number, linesEach = Number.POSITIVE_INFINITY): readonly string[] {
+/** The other sentences name the operation, so its name follows the route unless the path has it. */
+function describeRequest({ operation, route }: FindingRequest): string {
+  if (route === null) return operation;
+  return route.toLowerCase().split('/').includes(operation.toLowerCase()) ? route : `${route} (${operation})`;
+}
+
+/** Such as `Two requests POST /pay overlap`. Null for a finding of a seed. */
+export function describeRequests({ requests = [] }: DescribedFinding): string | null {
+  const all = requests.filter(({ isEarlier }) => !isEarlier).map(describeRequest);
+  const distinct = [...new Set(all)];
+  if (all.length < 2) return all[0] ?? null;
+  return distinct.length === 1 ? `${all.length === 2 ? 'Two' : 'Three'} requests ${all[0]} overlap` : `${distinct.join(' and ')} overlap`;
+}
+
+/** The requests and their harm. */
+export const describeHarm = (finding: DescribedFinding): string => [describeRequests(finding) ?? [], headlineOf(finding)].flat().join(': ');
+
+/** Who has sent the statement: `first request` and `second request` for one operation, or else the route. */
+export function describeSender({ requests = [], cause }: DescribedFinding, { operation, role, isBackground }: BlamedStatement): string {
+  const calls = requests.filter(({ isEarlier }) => !isEarlier);
+  const route = requests.find((request) => request.operation === operation)?.route;
+  const isOwnRoute = requests.every((other) => other.route !== route || other.operation === operation);
+  const name = (isOwnRoute && route) || operation;
+  const isOfOneOperation = cause?.statements.every((other) => other.operation === operation) === true;
+  const comesFirst = (role === 'rival') === (cause?.statements[0]?.role === 'rival');
+  const isRepeated = isOfOneOperation && calls.filter((call) => call.operation === operation).length > 1;
+  const sender = isRepeated ? `${comesFirst ? 'first' : 'second'} request` : name;
+  if (!isBackground) return sender;
+  return calls.length > 1 ? `job of ${sender}` : comesFirst ? 'background job' : 'another job';
+}
+
+function stepLines(finding: DescribedFinding, statements: readonly BlamedStatement[], width: number): readonly string[] {
+  const senders = statements.map((statement) => describeSender(finding, statement));
+  const senderWidth = Math.max(0, ...senders.map(({ length }) => length));
+  const textOf = ({ text, excerpt = text }: BlamedStatement): string => excerpt;
+  return statements.flatMap((statement, i) => {
+    const [place, text] = [placeOf(statement), textOf(statement)];
+    const head = `${INDENT}${i + 1}. ${senders[i]?.padEnd(senderWidth)}  ${place === null ? '' : `${place}  `}`;
+    const atPlace = place === null ? [] : statements.slice(0, i).filter((other) => placeOf(other) === place);
+    const twin = atPlace.find((other) => textOf(other) === text);
+    if (twin !== undefined) return `${head}the same statement as step ${statements.indexOf(twin) + 1}`;
+    const code = atPlace.length === 0 ? (statement.source?.code ?? null) : null;
+    if (code === null && head.length + text.length <= width) return head + text;
+    const first = code === null ? head.trimEnd() : head + cutTo(code, Math.max(SHORTEST_CODE, width - head.length));
+    return [first, ...wrap(BELOW_STEP, text, BELOW_STEP + INDENT, width)];
+  });
+}
+
+/** Whether the kind and the steps tell the whole cause. */
+export const hasPlainCause = ({ cause }: DescribedFinding): boolean =>
+  cause?.statements.length === 3 && PLAIN_KINDS.includes(cause.kind) && !cause.explanation.includes('. ');
+
+/** The explanation, unless `isShort` and the cause is plain, and then the steps. Empty if the cause is not known. */
+export function causeLines(finding: DescribedFinding, width: number, isShort = false): readonly string[] {
+  const { cause } = finding;
   if (cause === undefined) return [];
-  const { kind, explanation, statements } = cause;
-  const own = statements.filter(({ role }) => role !== 'rival');
-  const fold = (first: string, text: string, indent: string): readonly string[] =>
-    linesEach === 1 ? [cutTo(first + text, width)] : firstLines(wrap(first, text, indent, width), linesEach, width);
-  const sourceLines = (statement: BlamedStatement): readonly string[] => {
-    const place = placeOf(statement);
-    if (place === null) return [];
-    const isFirstOfPlace = [...own, ...statements].find((other) => placeOf(other) === place) === statement;
-    const code = isFirstOfPlace ? (statement.source?.code ?? null) : null;
-    return [`${INDENT}at ${place}`, ...(code === null ? [] : fold(`${INDENT}| `, code, `${INDENT}|   `))];
-  };
-  return [
-    ...wrap('', `Cause: ${kind}. ${explanation}`, '  ', width),
-    ...statements.flatMap((statement, i) => {
-      const { role, operation, text } = statement;
-      return [
-        ...fold(`  ${i + 1}. `, `${role === 'rival' && i > 0 ? 'meanwhile, ' : ''}${operation}: ${text}`, `${INDENT}  `),
-        ...sourceLines(statement),
-      ];
-    }),
-  ];
+  const explanation = wrap(INDENT, `Cause: ${cause.kind}. ${cause.explanation}`, INDENT + INDENT, width);
+  return [...(isShort && hasPlainCause(finding) ? [] : explanation), ...stepLines(finding, cause.statements, width)];
 }

@@ -6,7 +6,7 @@ import type { SearchOutcome } from './outcome.ts';
 const describeUnits = ({ pairs, skippedPairs, triples, retries, redeliveries }: ComparisonCoverage): readonly string[] => [
   ...(pairs.total + skippedPairs === 0 ? [] : [`${pairs.done} of ${plural(pairs.total, 'pair')}`]),
   ...(skippedPairs === 0 ? [] : [`${plural(skippedPairs, 'pair')} without shared data skipped`]),
-  ...(triples.total === 0 ? [] : [`${triples.done} of ${plural(triples.total, 'triple')}`]),
+  ...(triples.total === 0 ? [] : [`${triples.done} of ${plural(triples.total, 'three-request case')}`]),
   ...(retries.total === 0 ? [] : [`${retries.done} of ${retries.total} interrupted and retried`]),
   ...(redeliveries === undefined || redeliveries.total === 0 ? [] : [`${redeliveries.done} of ${redeliveries.total} delivered again`]),
 ];
@@ -26,6 +26,10 @@ export function describeProgress(coverage: ComparisonCoverage): string {
   const ofPlaces = isTryingPlaces(coverage) && total > 0 ? `${begun} of ${plural(total, 'place')} begun, ${done} finished; ` : '';
   return `comparing: ${ofPlaces}${describeComparison({ coverage })}`;
 }
+
+/** What the comparison has searched, for the line with the verdict. */
+export const describeScope = ({ comparison }: Pick<SearchOutcome, 'comparison'>): string =>
+  plural(comparison?.coverage.operations.done ?? 0, 'operation');
 
 /** Why a search that was stopped is no pass. Empty if nothing is left. */
 export const describeStop = ({ left }: Pick<SearchOutcome, 'left'>): readonly string[] =>

@@ -2,7 +2,7 @@
 
 import { oneLine } from '../../verdicts/report/index.ts';
 import { namesInFinding, type PublicNames, publicNamesOf, redactValue } from '../definition/index.ts';
-import { acceptedReason, type DescribedFinding, findingKinds, type ReviewItem, unusedEntries } from '../race-search/index.ts';
+import { acceptedReason, type DescribedFinding, findingKinds, impacts, type ReviewItem, unusedEntries } from '../race-search/index.ts';
 import type { AcceptedFinding } from './outcome.ts';
 
 type Tables = readonly string[] | undefined;
@@ -17,10 +17,17 @@ export const causeKeyOf = (finding: DescribedFinding): string => finding.causeId
 
 /** Reports print each of these texts as one line. Returns the same object if none has a line break or a control character. */
 function withSingleLines<Found extends DescribedFinding>(finding: Found): Found {
-  const { summary, details, harm, cause, remedies } = finding;
-  const texts = { summary, details, ...(harm && { harm }), ...(cause && { cause }), ...(remedies && { remedies }) };
+  const { summary, details, harm, otherHarm, requests, fault, cause, remedies } = finding;
+  const entries = Object.entries({ summary, details, harm, otherHarm, requests, fault, cause, remedies });
+  const texts = Object.fromEntries(entries.filter(([, text]) => text !== undefined));
   const cleaned = redactValue(texts, oneLine);
   return cleaned === texts ? finding : { ...finding, ...cleaned };
+}
+
+/** A broken rollout comes first, and rows of a log come just before the minor findings. */
+function rankOf({ kind, impact = 'other', isOnlyInLog }: DescribedFinding): number {
+  if (kind === 'upgrade') return -1;
+  return Math.max(impacts.indexOf(impact), isOnlyInLog ? impacts.indexOf('other') + 0.5 : 0);
 }
 
 /** A key-value program has no `accept`. */
@@ -118,11 +125,13 @@ export class FindingList<Listed extends DescribedFinding & { readonly origin?: '
     return this.#findings.size === 0;
   }
 
-  /** The finding of `only` first, then wrong data, and rows of a log last. Otherwise they are in the order in which they were found. */
+  /** The finding of `only` first, then the worst. Equal findings stay in the order in which they were found. */
   get sorted(): readonly Listed[] {
-    const rankOf = ({ kind, isOnlyInLog }: Listed): number => (isOnlyInLog ? findingKinds.length : findingKinds.indexOf(kind));
     return [...this.#findings.values()].sort(
-      (a, b) => Number(a.isOtherRace === true) - Number(b.isOtherRace === true) || rankOf(a) - rankOf(b),
+      (a, b) =>
+        Number(a.isOtherRace === true) - Number(b.isOtherRace === true) ||
+        rankOf(a) - rankOf(b) ||
+        findingKinds.indexOf(a.kind) - findingKinds.indexOf(b.kind),
     );
   }
 

@@ -6,6 +6,11 @@ import { describeComparison } from './coverage-lines.ts';
 import type { RolloutCoverage, SearchOutcome } from './outcome.ts';
 import { placeLines } from './place-lines.ts';
 
+/** How many places that were not reached are named for each reason. The page has its own table of all places. */
+const MOST_PLACES = { page: 0, least: 2, usual: 5, all: Number.POSITIVE_INFINITY };
+
+export type Detail = keyof typeof MOST_PLACES;
+
 function describeRollouts({ from, migrations, seeds, operations, notes }: RolloutCoverage): readonly string[] {
   const only = (['new', 'old'] as const).flatMap((release) =>
     operations[release].length === 0 ? [] : [`only the ${release} release has ${operations[release].join(', ')}`],
@@ -43,7 +48,7 @@ export function answerLines({ asked, gone }: Pick<ComparisonResult, 'asked' | 'g
 }
 
 /** Everything but the findings and the items to review. */
-export function outcomeLines(outcome: SearchOutcome, ofPlaces = placeLines(outcome.comparison?.places)): readonly string[] {
+export function outcomeLines(outcome: SearchOutcome, detail: Detail = 'usual'): readonly string[] {
   const { findings, unconfirmed, accepted, acceptedNotSeen, comparison, rollouts, left, error } = outcome;
   // Without findings, these are the reason of the verdict.
   const gaps = [
@@ -63,8 +68,8 @@ export function outcomeLines(outcome: SearchOutcome, ofPlaces = placeLines(outco
         : [`seen in seed ${failure.seed}, but not confirmed: ${name}: ${summary}`, ...(findings.length > 0 ? [reason] : [])].join('; '),
     ),
     ...(rollouts === undefined ? [] : describeRollouts(rollouts)),
-    ...ofPlaces,
-    ...(comparison === undefined ? [] : [`compared with serial runs: ${describeComparison(comparison)}`]),
+    ...placeLines(comparison?.places, MOST_PLACES[detail]),
+    ...(comparison === undefined || detail === 'least' ? [] : [`tried: ${describeComparison(comparison)}`]),
     ...(comparison?.leftOut === undefined ? [] : [`--quick left out: ${comparison.leftOut}`]),
     ...(comparison?.notes ?? []).map((note) => `note: ${note}`),
     ...accepted.map(({ name, reason }) => `accepted: ${name} (${reason})`),

@@ -3,8 +3,7 @@ import { groupBy } from '../../base/core/index.ts';
 import { plural } from '../../verdicts/report/index.ts';
 import type { Place } from '../race-search/index.ts';
 
-const MOST_PLACES_PER_REASON = 5;
-
+const STATES = { race: 'with a race', tried: 'tried without a race', 'not-reached': 'not reached' } as const;
 const KINDS = { read: 'the read', 'lock-order': 'the first lock', 'half-done': 'the half-done work after the write' } as const;
 
 /** Such as `pay (POST /pay): the read at shop.py:17`. */
@@ -22,18 +21,22 @@ export function describeState({ state, finding, review, obstacle }: Place): stri
 }
 
 /** The summary line, with a count for each state. Empty if there are no places. */
-export function countPlaces(places: readonly Place[] = []): readonly string[] {
-  const count = (wanted: Place['state']): number => places.filter(({ state }) => state === wanted).length;
-  const states = `${count('race')} with a race, ${count('tried')} tried without a race, ${count('not-reached')} not reached`;
-  return places.length === 0 ? [] : [`${plural(places.length, 'place')} where another request can come in between: ${states}`];
+function countPlaces(places: readonly Place[] = []): readonly string[] {
+  const states = Object.entries(STATES).flatMap(([wanted, words]) => {
+    const count = places.filter(({ state }) => state === wanted).length;
+    return count === 0 ? [] : `${count} ${words}`;
+  });
+  return places.length === 0 ? [] : [`${plural(places.length, 'place')} where another request can come in between: ${states.join(', ')}`];
 }
 
-/** The summary line, then the places grouped by state and reason. Without `listsAll`, only a few that were not reached. */
-export function placeLines(places: readonly Place[] = [], listsAll = false): readonly string[] {
+/** The summary line, then the places grouped by state and reason. If `most` is finite, only that many places that were not reached. */
+export function placeLines(places: readonly Place[] = [], most: number): readonly string[] {
+  if (most === 0) return countPlaces(places);
+  const listsAll = !Number.isFinite(most);
   const groups = groupBy(listsAll ? places : places.filter(({ state }) => state === 'not-reached'), describeState);
   const lines = [...groups].flatMap(([state, alike]) => {
     const all = [...new Set(alike.map(describePlace))];
-    const named = listsAll ? all : all.slice(0, MOST_PLACES_PER_REASON);
+    const named = all.slice(0, most);
     const rest = named.length < all.length ? [`and ${all.length - named.length} more (--verbose lists all)`] : [];
     return [state, ...[...named, ...rest].map((line) => `- ${line}`)];
   });

@@ -6,9 +6,12 @@ export {
   type ComparisonFinding,
   type DescribedFinding,
   exactNameOf,
+  type FindingRequest,
   findingKinds,
   hasPendingRemedy,
   headlineOf,
+  impacts,
+  minorReasonOf,
   type ReviewItem,
   withAliases,
 } from './judge/finding.ts';

@@ -243,7 +243,7 @@ export class Limits {
         `what follows ${plural(refused, 'connection')} that nothing in the fence took; add a server to \`hosts\` with its port, or the port of a database to the \`addresses\` of \`servers\``,
       sessions.some(({ isRateLimited }) => isRateLimited) &&
         'what a rate limit has refused with status 429; a higher limit in `env` also makes the search faster',
-      doubtfulPolls.size > 0 && `holds at ${listed(doubtfulPolls)}, which the service polls too often to tell a request from a poll`,
+      doubtfulPolls.size > 0 && `overlaps at ${listed(doubtfulPolls)}, which the service polls too often to tell a request from a poll`,
       lateSteps.size > 0 && `work that came after the wait or from a timer (${listed(lateSteps)}); \`settleMs\` makes the wait longer`,
       unknownOrigins.size > 0 && `what follows a call to ${listed(unknownOrigins)}, which \`hosts\` lacks`,
       distrustedOrigins.size > 0 &&

@@ -116,7 +116,10 @@ export function refusalOf(request: RequestMessage, response: ResponseMessage, su
 
 /** What an operation returns for an answer. The text of pages and scripts is left out, because it is not compared. */
 export function operationResultOf(response: ResponseMessage, refusal: Refusal | null): Response {
-  if (refusal !== null) return Response.json({ refusal: refusal.reason }, { status: Math.min(refusal.status, 599) });
+  if (refusal !== null) {
+    const sent = refusal.status !== response.status && { sentStatus: response.status };
+    return Response.json({ refusal: refusal.reason, ...sent }, { status: Math.min(refusal.status, 599) });
+  }
   const target = redirectOf(response);
   const location = target && withoutOrigin(target);
   const isPlain =

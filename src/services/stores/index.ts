@@ -93,6 +93,7 @@ export { readSqliteMessage, SQLITE_PORT } from './sqlite/protocol/messages.ts';
 export { SQLITE, sqliteStep } from './sqlite/simulated-step.ts';
 export {
   endsWithMainStatement,
+  excerptOfStep,
   hasInnerControl,
   mainStatementOf,
   nameIn,

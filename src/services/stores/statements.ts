@@ -2,8 +2,11 @@
 import type { ServiceStep } from '../steps/index.ts';
 import type { SqlName, SqlOutline } from '../wire/index.ts';
 import { isControl, statementsOfSql } from './sql/control.ts';
+import { excerptOfSql } from './sql/excerpt.ts';
 import { outlineOf, shapeOfSql } from './sql/outline.ts';
-import { sqlOf } from './sql/text.ts';
+import { sqlOf, tokensOf } from './sql/text.ts';
+
+const LONGEST_EXCERPT = 110;
 
 /** One query may hold several statements. */
 const statementsOf = (step: ServiceStep): readonly string[] => statementsOfSql(sqlOf(step)[0]);
@@ -30,6 +33,12 @@ export const withRowLock = ({ text }: ServiceStep): string | null => (text.endsW
 
 /** Empty for a step of neither SQL nor MongoDB. */
 export const outlineOfStep = (step: ServiceStep): SqlOutline => step.outline ?? outlineOf(mainStatementOf(step), sqlOf(step)[1]);
+
+/** The step's text, shortened around these lower-case columns and its WHERE clause. */
+export const excerptOfStep = (step: ServiceStep, columns: readonly string[]): string =>
+  step.text.endsWith('...') && mainStatementOf(step) !== ''
+    ? excerptOfSql(tokensOf(mainStatementOf(step), sqlOf(step)[1]), columns, LONGEST_EXCERPT)
+    : step.text;
 
 /** The name as the statement writes it. */
 export const nameIn = (step: ServiceStep, name: string): SqlName => ({ name, isQuoted: sqlOf(step)[0].includes(`"${name}"`) });

@@ -178,6 +178,7 @@ export class StepReader {
       ...(last !== undefined && checksum !== 0 && { checksum }),
       isEmpty: request.kind === 'commit' ? writes.length === 0 : (own.length === 0 || request.kind === 'script') && isEmptyAnswer,
       ...(own.length > 0 && (last?.failed || (isEmptyAnswer && !last.alwaysApplies)) && { hasChangedNothing: true }),
+      ...(last?.countsZero && { countsZero: true }),
       collision: collisionIn(exchanges),
       rowCount: last?.rowCount,
       writes,

@@ -10,7 +10,8 @@ export type StepRoles = { readonly [index: number]: StepRole };
 
 export interface PageStatement {
   readonly role: StepRole;
-  readonly operation: string;
+  /** Such as `second request` or `POST /refund`. */
+  readonly sender: string;
   readonly text: string;
   readonly source: { readonly file: string; readonly line: number; readonly code: string | null } | null;
 }
@@ -38,6 +39,8 @@ export interface PageCommand {
 export interface PageFinding {
   readonly name: string;
   readonly headline: string;
+  /** Such as `Two requests POST /pay overlap`. Null for a finding of a seed. */
+  readonly requests: string | null;
   /** Null if it is the headline. */
   readonly summary: string | null;
   readonly details: readonly string[];

@@ -17,6 +17,8 @@ export interface ReportDocument extends CheckedRun {
   /** A sentence about all checks, with which the page opens. */
   readonly summary?: string;
   readonly verdict: Verdict;
+  /** The page names a violation as its command does: VIOLATION for `simulate`, and otherwise FAIL. */
+  readonly isSimulated?: boolean;
   /** A plain value, shown as JSON. */
   readonly scenario: unknown;
   readonly seed: number | string | null;
@@ -143,6 +145,7 @@ export function pageData(
     title: document.title,
     ...(document.summary === undefined ? {} : { summary: document.summary }),
     verdict: document.verdict,
+    ...(document.isSimulated === true && { isSimulated: true }),
     seed: document.seed === null ? null : String(document.seed),
     rerun: document.rerun,
     scenario: document.scenario === null || document.scenario === undefined ? null : JSON.stringify(document.scenario, null, 2),

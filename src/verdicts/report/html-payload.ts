@@ -123,6 +123,7 @@ export interface ReportMeta {
 /** What the page gets. `ReportMeta` is public, so it cannot gain required fields. */
 export interface PageMeta extends ReportMeta {
   readonly excerpt: Excerpt;
+  readonly isSimulated?: true;
   /** The operations in the report that a violated check names. */
   readonly offending: readonly number[];
 }

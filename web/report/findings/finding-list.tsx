@@ -7,7 +7,7 @@ import { bestRemedy, RemedyStatus } from './remedies.tsx';
 import { linkTo } from './route.ts';
 
 function Row({ finding, index }: { readonly finding: PageFinding; readonly index: number }) {
-  const { name, headline, place, cause, remedies } = finding;
+  const { name, headline, requests, place, cause, remedies } = finding;
   const remedy = bestRemedy(remedies);
   return (
     <li>
@@ -15,6 +15,7 @@ function Row({ finding, index }: { readonly finding: PageFinding; readonly index
         <a href={linkTo(index)}>{headline}</a>
         <p class="about">
           {cause !== null && <span class="pill hue-0">{cause.kind}</span>}
+          {requests !== null && <span>{requests}</span>}
           {place !== null && <code>{place}</code>}
           <code class="soft">{name}</code>
         </p>

@@ -15,21 +15,24 @@ import { WithCode } from '../view/with-code.tsx';
 import { Card } from './card.tsx';
 import { Remedies } from './remedies.tsx';
 
-function Statement({ statement: { role, operation, text, source } }: { readonly statement: PageStatement }) {
+function Statement({ statement: { role, sender, text, source } }: { readonly statement: PageStatement }) {
   return (
     <li class={role}>
       <p class="about">
         <RoleTag role={role} />
         {source !== null && <code>{`${source.file}:${source.line}`}</code>}
-        <span class="soft">{role === 'rival' ? `in another call, of ${operation}` : `in ${operation}`}</span>
+        <span class="soft">{sender}</span>
       </p>
-      <pre class="wrapped">{source?.code ?? text}</pre>
+      <pre class="wrapped">
+        {source?.code && `${source.code}\n`}
+        <span class={source?.code ? 'soft' : undefined}>{text}</span>
+      </pre>
     </li>
   );
 }
 
 function Harm({ finding }: { readonly finding: PageFinding }) {
-  const { name, headline, summary, details, cause } = finding;
+  const { name, headline, requests, summary, details, cause } = finding;
   return (
     <section class="card" aria-label="The finding" id="harm">
       <p>
@@ -38,6 +41,7 @@ function Harm({ finding }: { readonly finding: PageFinding }) {
       <h1 class={classes('headline', headline.length > LONG_SENTENCE && 'long')} tabIndex={-1}>
         {headline}
       </h1>
+      {requests !== null && <p>{requests}.</p>}
       {summary !== null && <p class="soft">{summary}</p>}
       {details.length > 0 && <pre class="wrapped">{details.join('\n')}</pre>}
       {cause !== null && (

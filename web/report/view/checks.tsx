@@ -1,17 +1,18 @@
 /** What was checked, with what outcome, and every anomaly found. */
-import { useState } from 'preact/hooks';
+import { useContext, useState } from 'preact/hooks';
 import type { Verdict } from '../../../src/verdicts/checkers/index.ts';
 import type { ReportAnomaly, ReportCheck } from '../../../src/verdicts/report/index.ts';
 import { counted, figure, showDuration } from '../../shared/format.ts';
 import { checkFigures } from '../model/check-figures.ts';
 import { goToTimeline } from './counterexample.tsx';
-import { useStore } from './state.ts';
+import { StoreContext, useStore } from './state.ts';
 import { WithCode } from './with-code.tsx';
 
-export const verdictNames: { readonly [V in Verdict]: string } = { pass: 'PASS', violation: 'FAIL', unknown: 'UNKNOWN', skip: 'SKIP' };
-
+/** Has the name that the page's command prints. The commands for histories and real clusters say FAIL. */
 export function VerdictBadge({ verdict }: { readonly verdict: Verdict }) {
-  return <span class={`verdict ${verdict}`}>{verdictNames[verdict]}</span>;
+  const meta = useContext(StoreContext)?.report.meta;
+  const saysFail = verdict === 'violation' && meta !== undefined && meta.isSimulated !== true;
+  return <span class={`verdict ${verdict}`}>{saysFail ? 'FAIL' : verdict.toUpperCase()}</span>;
 }
 
 function Figures({ check }: { readonly check: ReportCheck }) {

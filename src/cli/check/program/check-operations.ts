@@ -8,8 +8,9 @@ import { checkOnly, checkOperationCount, describeProgress } from '../../../servi
 import { describeProductionEngine, realProgramOf, type TranslatedProgram } from '../../../services/project-reader/index.ts';
 import { type RealFinding, type RealResult, searchProcesses, whyNoFence } from '../../../services/real-runner/index.ts';
 import { oneLine } from '../../../verdicts/report/index.ts';
+import { AnnouncedFindings } from '../../findings/announced-findings.ts';
 import { announceEndOfList } from '../../findings/end-of-list.ts';
-import { PrintedFindings } from '../../findings/printed-findings.ts';
+import { widthOfReport } from '../../findings/finding-layout.ts';
 import { checkOutputFiles } from '../../findings/pull-request/outputs.ts';
 import { namesInArguments, redactedIo } from '../../findings/redacted-io.ts';
 import { withAccepted } from '../../findings/search-options.ts';
@@ -52,9 +53,9 @@ function announce({ name, services, unreplaced, recording }: TranslatedProgram, 
   if (!args.has('json'))
     io.out(
       wrapped(
-        `Checking ${name} on real processes (${instances}): the comparison with serial runs${only === undefined ? '' : ` for ${only}`}.`,
+        `Checking ${name} on real processes (${instances})${only === undefined ? '' : ` for ${only}`}. Ctrl-C prints the findings so far.`,
         '',
-        io.width,
+        widthOfReport(io),
       ),
     );
   if (!args.has('json') && recording?.tests !== undefined) io.out(`The requests come from the tests: ${oneLine(recording.tests.command)}`);
@@ -87,7 +88,7 @@ function checkSearchable(program: TranslatedProgram, only: string | undefined, i
 function beginCheck(file: string, programNow: () => TranslatedProgram, args: Arguments, io: Io, redact: Redactor) {
   const { name, unreplaced, faults } = programNow();
   const { keepGoing, notTested, generalLimits } = searchAsked(args, faults);
-  const [startMs, printed] = [io.nowMs(), new PrintedFindings()];
+  const [startMs, announced] = [io.nowMs(), new AnnouncedFindings()];
   const isNarrowed = ['only', 'faults', 'nodes'].some((option) => args.has(option));
   const circumstances = { keepGoing, only: args.text('only'), generalLimits, isNarrowed };
   return (result: RealResult | undefined, error?: string): FinishedCheck => {
@@ -99,7 +100,7 @@ function beginCheck(file: string, programNow: () => TranslatedProgram, args: Arg
     const isInterrupted = io.signal.aborted;
     const whole = judgeResult(program, result, { ...circumstances, notTested: limits, isInterrupted, error });
     const judged = usesOwnData(program) ? hideStoredValues(whole) : whole;
-    return { file, name, judged, printed, engines, unreplaced, isInterrupted, seconds, args, redact };
+    return { file, name, judged, announced, engines, unreplaced, isInterrupted, seconds, args, redact };
   };
 }
 

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import type { Place, Remedy } from '../../../services/race-search/index.ts';
 import type { RealFinding, RealResult } from '../../../services/real-runner/index.ts';
-import { PrintedFindings } from '../../findings/printed-findings.ts';
+import { AnnouncedFindings } from '../../findings/announced-findings.ts';
 import { parseArguments } from '../../shell/arguments.ts';
 import { recordingIo } from '../../testing.ts';
 import { check } from '../check.ts';
@@ -48,7 +48,7 @@ function report(
   const judge = (found: Partial<RealResult>) => judgeResult({ name: 'shop', accept }, { ...COMPLETE, ...found }, circumstances);
   const redact = (text: string): string => text.replaceAll('hunter2', '[redacted]');
   const finished = { file: 'program.mjs', name: 'shop', engines: { postgres: 'PostgreSQL 15.8' }, unreplaced: [], seconds: 2 };
-  const common = { ...finished, printed: new PrintedFindings(), isInterrupted, args: argumentsOf(options), redact };
+  const common = { ...finished, printed: new AnnouncedFindings(), isInterrupted, args: argumentsOf(options), redact };
   const io = recordingIo(environment);
   for (const finding of early) reportSoFar({ ...common, judged: judge({ findings: [finding] }) }, io);
   const { output, files, exit, annotations } = renderReport({ ...common, judged: judge(result) }, io);

@@ -1,15 +1,14 @@
 /** Fills the report of a search on real processes. */
 
 import { redactValue } from '../../../services/definition/index.ts';
-import type { JudgedSearch } from '../../../services/findings/index.ts';
-import { exactNameOf, headlineOf } from '../../../services/race-search/index.ts';
+import { describeScope, type JudgedSearch } from '../../../services/findings/index.ts';
+import { exactNameOf } from '../../../services/race-search/index.ts';
 import type { RealFinding } from '../../../services/real-runner/index.ts';
 import { exitCodeOf, oneLine, plural } from '../../../verdicts/report/index.ts';
-import { terminalLayout } from '../../findings/finding-layout.ts';
+import { widthOfReport } from '../../findings/finding-layout.ts';
 import { withPullRequestOutputs } from '../../findings/pull-request/outputs.ts';
 import { renderFiles, showReport } from '../../findings/render.ts';
 import type { LocatedStep, Report, ReportedFinding } from '../../findings/report.ts';
-import { showUnprinted } from '../../findings/text.ts';
 import type { Command } from '../../shell/rerun.ts';
 import { recordOutput } from '../../shell/supervision/handover.ts';
 import type { Io, PendingReport } from '../../shell/verb.ts';
@@ -18,7 +17,7 @@ import { timelineLines } from './timeline.ts';
 import { explainTimeline } from './timeline-steps.ts';
 
 export interface FinishedCheck
-  extends Pick<Report, 'file' | 'name' | 'printed' | 'engines' | 'isInterrupted' | 'seconds' | 'args' | 'redact'> {
+  extends Pick<Report, 'file' | 'name' | 'announced' | 'engines' | 'isInterrupted' | 'seconds' | 'args' | 'redact'> {
   readonly judged: JudgedSearch<RealFinding>;
   /** The settings that may have led to a real server. */
   readonly unreplaced: readonly string[];
@@ -46,7 +45,7 @@ export function reportedFinding(finding: RealFinding, rerun: string, fixCheck: C
       in_test_process: finding.isInTestProcess,
       timeline: timeline.map(({ instance, operation, text, source, isHit }) => ({ instance, operation, text, source, hit: isHit })),
     },
-    runLines: ({ width }, most) => timelineLines(timeline, width, most),
+    runLines: ({ width }, most) => timelineLines(finding, width, most),
     pageRun: () => ({
       explanation: explainTimeline(finding),
       roles: timeline.flatMap(({ role }, index) => (role === undefined ? [] : [[index, role] as const])),
@@ -76,7 +75,7 @@ function reportOf(check: FinishedCheck): Report {
     findings,
     result: judged.result,
     exit: exitCodeOf(judged.result.verdict, isInterrupted && isIncomplete),
-    scope: `the serial comparison on real processes, in ${seconds.toFixed(1)} s`,
+    scope: `${describeScope(judged)} on real processes, in ${seconds.toFixed(1)} s`,
     rerun: findings[0]?.rerun ?? commandWith(file, args, { only, quick: args.has('quick'), until: isIncomplete ? 'covered' : undefined }),
     isIncomplete,
     only: only === undefined ? undefined : checkCommand(file, args, { only }),
@@ -90,27 +89,21 @@ const sanitize = (check: FinishedCheck): FinishedCheck => ({
   judged: redactValue(check.judged, (text) => oneLine(check.redact(text))),
 });
 
-/** Prints the findings that are new, and hands over the rest of the report. With `--json`, a finding gets one line on standard error. */
+/** Announces the findings that are new, and hands over the report. With `--json`, the lines go to standard error, where scripts read them. */
 export function reportSoFar(given: FinishedCheck, io: Io): void {
-  const check = sanitize(given);
-  const { judged, printed, args } = check;
-  const layout = terminalLayout(io, args, true);
-  // Other findings are printed after the status of the `--only` finding.
-  const fresh = judged.findings.filter((finding) => !printed.has(finding) && !finding.isOtherRace);
-  const output = recordOutput(io, (early) => {
-    for (const { finding } of judged.unconfirmed)
-      if (printed.announce(finding)) early.out(`found ${finding.name} (not confirmed yet: ${headlineOf(finding)})`);
-    for (const { name, isInTestProcess } of fresh)
-      early.out(`found ${name} (serial comparison${isInTestProcess ? ", in the test's own process" : ''})`);
-    if (!args.has('json')) showUnprinted(early, reportOf({ ...check, judged: { ...judged, findings: fresh } }), layout);
-  });
-  for (const finding of fresh) printed.add(finding, layout);
-  const rest = judged.findings.length + judged.unconfirmed.length === 0 ? null : renderReport(given, io);
-  if (output.length > 0) io[args.has('json') ? 'err' : 'out'](output.map(({ text }) => text).join('\n'));
-  io.handOver?.(rest);
+  const { judged, announced, args } = sanitize(given);
+  const found = [...judged.unconfirmed.map(({ finding }) => finding), ...judged.findings];
+  const lines = found.flatMap((finding) =>
+    announced.announce(finding, widthOfReport(io), {
+      prefix: finding.isInTestProcess ? "in the test's own process: " : '',
+      tellsConfirmation: args.has('json'),
+    }),
+  );
+  io.handOver?.(found.length === 0 ? null : renderReport(given, io));
+  if (lines.length > 0) io[args.has('json') ? 'err' : 'out'](lines.join('\n'));
 }
 
-/** All that has not been printed, and the files. The outputs for a pull request need the real paths, and redact their own texts. */
+/** The text and the files. The outputs for a pull request need the real paths, and redact their own texts. */
 export function renderReport(check: FinishedCheck, io: Io): PendingReport {
   const report = reportOf(sanitize(check));
   const output = recordOutput(io, (recorded) => showReport(recorded, report));

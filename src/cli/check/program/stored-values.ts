@@ -55,7 +55,9 @@ function damagedValuesOf({ harm = '', details }: RealFinding): ReadonlySet<strin
 function hideInFinding(finding: RealFinding): RealFinding {
   const { cause, remedies = [], timeline } = finding;
   const [shown, blamed] = [damagedValuesOf(finding), cause?.statements ?? []];
-  const statements = [...new Set([...timeline, ...blamed].map(({ text }) => text.replace(/;$/, '')))].sort((a, b) => b.length - a.length);
+  const texts = [...[...timeline, ...blamed].map(({ text }) => text), ...blamed.flatMap(({ excerpt }) => excerpt ?? [])];
+  const routes = (finding.requests ?? []).flatMap(({ route }) => route?.split(', then ') ?? []);
+  const statements = [...new Set([...texts, ...routes].map((text) => text.replace(/;$/, '')))].sort((a, b) => b.length - a.length);
   // Only a remedy that locks a read repeats a statement of the run.
   const commands = remedies.flatMap(({ code, query }) => [...code.filter((line) => !line.endsWith(' FOR UPDATE')), query]);
   const kept = new Set([...commands, ...blamed.map(({ source }) => source?.code)]);
@@ -64,9 +66,10 @@ function hideInFinding(finding: RealFinding): RealFinding {
     replacements.reduce((result, [statement, hidden]) => result.replaceAll(statement, () => hidden), text);
   const hidden = redactValue(finding, (text) => (kept.has(text) ? text : hide(text)));
   // The summary shows the start of a long value, and the headline only the part that differs.
-  const { details, harm } = hidden;
+  const { details, harm, otherHarm } = hidden;
   const summary = harm ?? hidden.summary;
-  return { ...hidden, ...redactValue({ summary, details, ...(harm && { harm }) }, (text) => hideCredentials(hideQuoted(text, shown))) };
+  const sentences = { summary, details, ...(harm && { harm }), ...(otherHarm && { otherHarm }) };
+  return { ...hidden, ...redactValue(sentences, (text) => hideCredentials(hideQuoted(text, shown))) };
 }
 
 /** A place's statements contain no values, except for plain words in a Redis key or an HTTP path. */

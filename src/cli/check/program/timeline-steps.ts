@@ -3,14 +3,13 @@ import { groupBy } from '../../../base/core/index.ts';
 import type { RealFinding, TimelineStep } from '../../../services/real-runner/index.ts';
 import type { ExplainedStep, Explanation } from '../../../verdicts/report/index.ts';
 
-const HELD = 'this call was held here';
-const HIT = 'here the answer was held or lost, or the process was killed';
+const WAITS = 'here this request waits for the other request';
 const WRITES_DAMAGED_DATA = 2;
 
 const callOf = ({ operation, call, instance }: TimelineStep): string => (operation === null ? '' : `${call ?? instance} ${operation}`);
 
 /** Null for an empty timeline. */
-export function explainTimeline({ kind, timeline }: RealFinding): Explanation | null {
+export function explainTimeline({ fault, timeline }: RealFinding): Explanation | null {
   if (timeline.length === 0) return null;
   const calls = groupBy(timeline, callOf);
   const keys = [...calls.keys()];
@@ -28,7 +27,7 @@ export function explainTimeline({ kind, timeline }: RealFinding): Explanation | 
       link: null,
       connection: instances.get(callOf(step))?.length === 1 ? null : step.instance,
       code: step.source === null ? [] : [step.source],
-      notes: step.isHit ? [kind === 'race' ? HELD : HIT] : [],
+      notes: step.isHit ? [fault ?? WAITS] : [],
     }),
   );
   return {

@@ -1,5 +1,5 @@
 /** The statements and outside calls in the run of a finding, as lines of text. */
-import type { TimelineStep } from '../../../services/real-runner/index.ts';
+import type { RealFinding, TimelineStep } from '../../../services/real-runner/index.ts';
 import { cutTo } from '../../../verdicts/report/index.ts';
 
 const STEPS_IN_TERMINAL = 14;
@@ -14,7 +14,7 @@ function placesToShow(timeline: readonly TimelineStep[], most: number): readonly
   return ranked.slice(0, most).sort((a, b) => a - b);
 }
 
-function linesWith(timeline: readonly TimelineStep[], width: number, count: number): readonly string[] {
+function linesWith(timeline: readonly TimelineStep[], event: string, width: number, count: number): readonly string[] {
   const places = placesToShow(timeline, count);
   const shown = places.map((place) => timeline[place] as TimelineStep);
   const actorOf = ({ operation }: TimelineStep): string => operation ?? '(background)';
@@ -29,18 +29,19 @@ function linesWith(timeline: readonly TimelineStep[], width: number, count: numb
   });
   const leftOut = timeline.length - shown.length;
   return [
-    shown.some(({ isHit }) => isHit) ? 'Timeline (at >, the answer was held or lost, or the process was killed):' : 'Timeline:',
+    shown.some(({ isHit }) => isHit) ? `Timeline (at >, ${event}):` : 'Timeline:',
     ...lines,
     ...(leftOut === 0 ? [] : [`    (${leftOut} more)`]),
   ];
 }
 
 /** If `most` lines are a limit, only the most relevant steps are shown, and long statements are cut. */
-export function timelineLines(timeline: readonly TimelineStep[], width: number, most: number): readonly string[] {
+export function timelineLines({ timeline, fault }: RealFinding, width: number, most: number): readonly string[] {
+  const event = fault === undefined ? 'the request waits for the other request' : 'the fault happens';
   if (timeline.length === 0) return [];
-  if (!Number.isFinite(most)) return linesWith(timeline, Number.POSITIVE_INFINITY, timeline.length);
+  if (!Number.isFinite(most)) return linesWith(timeline, event, Number.POSITIVE_INFINITY, timeline.length);
   for (let count = STEPS_IN_TERMINAL; count > 0; count--) {
-    const lines = linesWith(timeline, width, count);
+    const lines = linesWith(timeline, event, width, count);
     if (lines.length <= most) return lines;
   }
   return [];

@@ -1,6 +1,14 @@
 /** The file of `--html` for a search of either runner. */
 import { type Redactor, redactValue } from '../../../services/definition/index.ts';
-import { countPlaces, describePlace, describeState, type JudgedSearch, outcomeLines } from '../../../services/findings/index.ts';
+import {
+  describePlace,
+  describeRequests,
+  describeSender,
+  describeState,
+  type JudgedSearch,
+  outcomeLines,
+  wholeAdviceOf,
+} from '../../../services/findings/index.ts';
 import { acceptLine, type DescribedFinding, exactNameOf, headlineOf } from '../../../services/race-search/index.ts';
 import { oneLine, type PageFinding } from '../../../verdicts/report/index.ts';
 import { htmlFindings } from '../../../verdicts/report/node/index.ts';
@@ -14,7 +22,7 @@ export const shownFinding = ({ finding, seed, rerun, furtherCommands, pageRun }:
   finding,
   ...pageRun(),
   commands: [
-    { label: seed === null ? 'Again, or after a fix' : 'Again', text: rerun },
+    { label: seed === null ? 'Check your fix' : 'Again', text: rerun },
     ...furtherCommands,
     ...(canAccept ? [{ label: 'If this is intended', text: acceptLine(exactNameOf(finding)) }] : []),
   ],
@@ -33,13 +41,22 @@ function placeOf({ finding: { cause }, explanation }: ShownFinding): string | nu
 
 function pageFindingOf(shown: ShownFinding, clean: Redactor): PageFinding {
   const { finding, notes, commands, isOfSeed, run } = shown;
-  const { name, summary, harm = summary, details, cause = null, remedies = [] } = finding;
+  const { name, summary, harm = summary, details } = finding;
+  const statements = (finding.cause?.statements ?? []).map((statement) => ({
+    ...statement,
+    sender: describeSender(finding, statement),
+    text: statement.excerpt ?? statement.text,
+  }));
+  const cause = finding.cause === undefined ? null : { ...finding.cause, statements };
+  const remedies = (finding.remedies ?? []).map((remedy) => ({ ...remedy, advice: wholeAdviceOf(remedy) }));
+  const [requests, place] = [describeRequests(finding), placeOf(shown)];
   const texts = redactValue(
-    { name, headline: harm, summary: harm === summary ? null : summary, details, place: placeOf(shown), cause, remedies, notes, commands },
+    { name, headline: harm, summary: harm === summary ? null : summary, details, requests, place, cause, remedies, notes, commands },
     clean,
   );
   const explanation = redactValue(shown.explanation, clean);
-  const roles = shown.roles?.length ? Object.fromEntries(shown.roles) : rolesOf(texts.cause?.statements ?? [], explanation?.steps ?? []);
+  const blamed = redactValue(finding.cause?.statements ?? [], clean);
+  const roles = shown.roles?.length ? Object.fromEntries(shown.roles) : rolesOf(blamed, explanation?.steps ?? []);
   return { ...texts, steps: explanation && { explanation, roles, isTimed: run !== null }, isOfSeed, run };
 }
 
@@ -66,6 +83,6 @@ export function findingsHtml(title: string, searched: JudgedSearch, shown: reado
       rivals: clean(place.rivals.join(', ')),
       result: clean(describeState(place)),
     })),
-    notes: outcomeLines(searched, countPlaces(searched.comparison?.places)).map(clean),
+    notes: outcomeLines(searched, 'page').map(clean),
   });
 }

@@ -1,7 +1,7 @@
 /** What SARIF, annotations and the job summary say about a search. Its texts are redacted, and its paths begin at the repository's root. */
 import { existsSync } from 'node:fs';
 import { basename } from 'node:path';
-import { type JudgedSearch, outcomeLines } from '../../../services/findings/index.ts';
+import { describeRequests, type JudgedSearch, outcomeLines, wholeAdviceOf } from '../../../services/findings/index.ts';
 import type { BlamedStatement, Remedy } from '../../../services/race-search/index.ts';
 import { oneLine } from '../../../verdicts/report/index.ts';
 import { commandLine } from '../../shell/rerun.ts';
@@ -67,9 +67,9 @@ function placesOf({ finding, steps }: FoundProblem, root: string): readonly Plac
 function remedyLines(remedies: readonly Remedy[]): readonly string[] {
   const best = remedies.find(({ status }) => status === 'works') ?? remedies.find(({ status }) => status !== 'fails');
   if (best === undefined) return [];
-  const { status, advice, code, result, query } = best;
+  const { status, code, result, query } = best;
   return [
-    `Remedy (${status === 'works' ? 'tried' : 'not tried'}): ${advice}`,
+    `Remedy (${status === 'works' ? 'tried' : 'not tried'}): ${wholeAdviceOf(best)}`,
     ...code.map((line) => `  ${line}`),
     ...(status === 'works' ? [result] : []),
     ...(query === undefined ? [] : [`Rows that break it already: ${query}`]),
@@ -82,7 +82,9 @@ export function searchReportOf({ verb, file, judged, findings, redact }: EndedSe
   const alertOf = (problem: FoundProblem): Alert => {
     const { name, releasedName = name, harm, summary, details, cause, remedies = [] } = problem.finding;
     const [place = definition, ...related] = placesOf(problem, root).map((each) => ({ ...each, text: clean(each.text) }));
+    const requests = describeRequests(problem.finding);
     const lines = [
+      ...(requests === null ? [] : [`${requests}.`]),
       ...(cause === undefined ? [] : [`Cause (${cause.kind}): ${cause.explanation}`]),
       ...remedyLines(remedies),
       `To check a fix: ${commandLine(problem.fixCheck)}`,

@@ -1,8 +1,9 @@
 /** Explains a diagnosis in one sentence, and lists the statements that it blames. */
 
-import { connectionOf } from '../../dependencies/index.ts';
-import { hasKeys, remediesOf } from '../../stores/index.ts';
+import { columnKey, connectionOf } from '../../dependencies/index.ts';
+import { excerptOfStep, hasKeys, remediesOf } from '../../stores/index.ts';
 import type { BlamedSteps, Cause } from '../judge/remedy.ts';
+import { discrepanciesOf } from '../report/harm/discrepancies.ts';
 import { subjectOf } from '../terms/statements.ts';
 import { differingFacts } from './damage.ts';
 import { type Diagnosis, damagingStepOf, type RaceKind } from './diagnosis.ts';
@@ -57,17 +58,38 @@ export function blamedStepsOf(diagnosis: Diagnosis): BlamedSteps {
   return { first: diagnosis.first === harmful ? undefined : diagnosis.first, rival: diagnosis.rival, harmful };
 }
 
+/** The columns that differ from the serial run, and those by which the first read chooses the rows that an insert then adds to. */
+function conflictingColumnsOf({ objection, first, harmful }: Diagnosis): readonly string[] {
+  const discrepancies = objection.kind === 'effects' ? discrepanciesOf(objection.difference) : [];
+  const differing = discrepancies.flatMap(({ line, fields }) =>
+    fields.slice(0, 2).map(({ path }) => path.slice(line.fact.scope.length + 1)),
+  );
+  const isInsert = harmful?.accesses.some(({ action }) => action === 'insert') === true;
+  const checked = (first?.accesses ?? []).flatMap(({ where }) => Object.keys(where));
+  const focused = 'difference' in objection ? (objection.difference.focus?.columns ?? []) : [];
+  return (isInsert ? [...checked, ...differing] : differing.length > 0 ? differing : focused).map(columnKey);
+}
+
 export function causeOf(diagnosis: Diagnosis): Cause {
   const steps = blamedStepsOf(diagnosis);
+  const columns = conflictingColumnsOf(diagnosis);
   const statements = (['first', 'rival', 'harmful'] as const).flatMap((role) => {
     const earlier =
       role === 'first' && diagnosis.kind === 'read in earlier request'
         ? diagnosis.objection.trial.experiment.calls[0]?.variation?.flow?.[0]
         : undefined;
     const [step, operation] = [steps[role], earlier ?? (role === 'rival' ? diagnosis.other : diagnosis.party).operation];
-    return step === undefined
-      ? []
-      : { operation, role, text: step.text, table: diagnosis.subjects?.get(step) ?? subjectOf(step), source: step.line ?? null };
+    if (step === undefined) return [];
+    const excerpt = excerptOfStep(step, columns);
+    return {
+      operation,
+      role,
+      text: step.text,
+      ...(excerpt !== step.text && { excerpt }),
+      ...(step.isBackground && { isBackground: true as const }),
+      table: diagnosis.subjects?.get(step) ?? subjectOf(step),
+      source: step.line ?? null,
+    };
   });
   return { kind: diagnosis.kind, explanation: explain(diagnosis), statements };
 }

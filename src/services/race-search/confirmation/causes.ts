@@ -11,10 +11,11 @@ import type { Conflict } from '../causes/conflicts.ts';
 import { areEqual, explains, haveSameRead, isOfAnswers } from '../causes/same-cause.ts';
 import type { Suspect } from '../causes/suspects.ts';
 import type { Confirmation } from '../judge/examiner.ts';
-import { type ComparisonFinding, labelOfExperiment, nameOf, placeOf, withoutFocus } from '../judge/finding.ts';
+import { type ComparisonFinding, type Impact, impacts, labelOfExperiment, nameOf, placeOf, withoutFocus } from '../judge/finding.ts';
 import type { Objection } from '../judge/judge.ts';
 import type { Advice } from '../remedies/advice.ts';
 import { harmOf } from '../report/harm/harm.ts';
+import { impactOf } from '../report/harm/impact.ts';
 import type { Survey } from '../survey/survey.ts';
 import { matchesPattern } from '../terms/name-words.ts';
 import { findingOf } from './finding-of.ts';
@@ -42,8 +43,10 @@ interface Cause {
   isOnlyInLog: boolean;
   /** Its names with the harm of the `only` finding, if it may be that finding after a code change. */
   readonly resemblingNames: string[];
-  /** Maps each other broad name of this cause to its headline. */
-  readonly related: Map<string, string>;
+  /** Maps each other broad name of this cause to its headline and impact. */
+  readonly related: Map<string, { readonly harm: string; readonly impact: Impact }>;
+  /** The worst of all its conflicts. */
+  impact: Impact;
 }
 
 type KnownCause = Pick<Cause, 'conflict' | 'damage'>;
@@ -73,8 +76,11 @@ export class Causes {
   get findings(): readonly ComparisonFinding[] {
     return this.#causes.map((cause) => {
       const { conflict, finding, advice, names, related } = cause;
-      const others = [...related].filter(([name]) => !this.#causes.some((other) => other.finding.name === name));
-      const lines = others.slice(0, MOST_RELATED_LINES).map(([name, harm]) => `The same cause gives ${name} (${harm}).`);
+      const others = [...related]
+        .filter(([name]) => !this.#causes.some((other) => other.finding.name === name))
+        .sort(([, a], [, b]) => impacts.indexOf(a.impact) - impacts.indexOf(b.impact));
+      const [otherName, worst] = others.find(([, { harm }]) => harm !== finding.harm) ?? [];
+      const lines = others.slice(0, MOST_RELATED_LINES).map(([name, { harm }]) => `The same cause gives ${name} (${harm}).`);
       if (others.length > lines.length) lines.push(`It has ${others.length - lines.length} more names.`);
       const ownNames = [finding.name, ...namesOf(conflict).filter((name) => name.length > finding.name.length)];
       const exactName = ownNames.find((name) => !this.#isTaken(name, cause)) ?? finding.name;
@@ -86,6 +92,8 @@ export class Causes {
         ...(releasedName !== finding.name && { releasedName }),
         ...(cause.isOnlyInLog && { isOnlyInLog: true }),
         ...(this.#resemblesAsked(cause) && { resemblesAsked: true }),
+        ...(worst !== undefined && { otherHarm: `${worst.harm} (${otherName})` }),
+        impact: cause.impact,
         details: [...finding.details, ...lines],
         namesOfOtherPairs: Array.from(cause.otherPairs.values(), ({ name }) => name).filter(
           (name) => !this.#survey.knowledge.isAccepted(name),
@@ -184,7 +192,9 @@ export class Causes {
     if (cause === undefined) return undefined;
     const { objection, cycle, damage } = conflict;
     const name = nameOf(objection);
-    if (name !== nameOf(cause.conflict.objection)) getOrCreate(cause.related, name, () => harmOf(objection));
+    const impact = impactOf(this.#survey, conflict);
+    if (impacts.indexOf(impact) < impacts.indexOf(cause.impact)) cause.impact = impact;
+    if (name !== nameOf(cause.conflict.objection)) getOrCreate(cause.related, name, () => ({ harm: harmOf(objection), impact }));
     const label = labelOfExperiment(objection.trial.experiment);
     if (label !== labelOfExperiment(cause.conflict.objection.trial.experiment)) {
       getOrCreate(cause.advice.related, label, () => objection);
@@ -232,6 +242,7 @@ export class Causes {
       sites: [],
       damage: new Set(conflict.damage),
       related: new Map(),
+      impact: impactOf(this.#survey, conflict),
     });
     return name;
   }

@@ -12,6 +12,7 @@ import type { Objection } from '../judge/judge.ts';
 import { solosOf } from '../judge/serial-orders.ts';
 import { Advice, PENDING } from '../remedies/advice.ts';
 import { tryRemedies } from '../remedies/trials.ts';
+import { describeRun } from '../report/requests.ts';
 import type { ComparisonOptions } from '../report/result.ts';
 import type { OpenCycle } from '../survey/reach.ts';
 import { holdsForRealCalls } from '../survey/second-guards.ts';
@@ -248,7 +249,7 @@ export class Findings {
     for (const [key, { isUnconfirmed }] of this.#current)
       if (isUnconfirmed && !all.some(({ causeId }) => causeId === key)) this.#current.delete(key);
     for (const found of all) {
-      const finding = this.#isOtherRace(found) ? { ...found, isOtherRace: true } : found;
+      const finding = { ...found, ...describeRun(this.#survey, found), ...(this.#isOtherRace(found) && { isOtherRace: true }) };
       const key = finding.causeId ?? finding.name;
       if (stateOf(this.#current.get(key)) === stateOf(finding)) continue;
       this.#current.set(key, finding);

@@ -25,6 +25,22 @@ export const findingKinds = [
 
 export type FindingKind = (typeof findingKinds)[number];
 
+/**
+ * The kinds of damage, the worst first. `amount` is a wrong amount, a passed limit or a wrong outside call. `data` is a duplicate or lost
+ * data. The last two are minor: a race that needs an empty table, and a server error for the loser of a race that leaves no wrong data.
+ */
+export const impacts = ['amount', 'data', 'other', 'empty-table', 'server-error'] as const;
+
+export type Impact = (typeof impacts)[number];
+
+export interface FindingRequest {
+  readonly operation: string;
+  /** Its method and path. Null if it sends no HTTP request. */
+  readonly route: string | null;
+  /** Present if it has ended before the overlap, but has a statement of the cause. */
+  readonly isEarlier?: true;
+}
+
 /** One cause of failures. */
 export interface DescribedFinding {
   /** Begins with the kind, such as `race:checkout+checkout:payments.example`. It does not depend on seeds, line numbers or generated values. */
@@ -36,6 +52,14 @@ export interface DescribedFinding {
   readonly details: readonly string[];
   /** The damage in the application's own words, as a headline. Absent: the summary says it. */
   readonly harm?: string;
+  /** @internal The calls that show it. Absent for a finding of a seed. */
+  readonly requests?: readonly FindingRequest[];
+  /** @internal The fault that its run needs, in sentences. Absent for a plain overlap. */
+  readonly fault?: string;
+  /** @internal The worst damage of its cause. Absent: `other`. */
+  readonly impact?: Impact;
+  /** @internal The worst harm that the same cause does in another run. */
+  readonly otherHarm?: string;
   /** Present for most findings of the serial comparison. */
   readonly cause?: Cause;
   /** The best comes first. */
@@ -154,3 +178,11 @@ export function nameOf(objection: Objection): string {
 }
 
 export const hasPendingRemedy = ({ remedies = [] }: DescribedFinding): boolean => remedies.some(({ status }) => status === 'pending');
+
+const MINOR_REASONS: { readonly [impact in Impact]?: string } = {
+  'empty-table': 'Minor, only while the table is empty',
+  'server-error': 'Minor, no wrong data',
+};
+
+/** Why one line is enough for the finding. Undefined unless it is minor. */
+export const minorReasonOf = ({ impact = 'other' }: DescribedFinding): string | undefined => MINOR_REASONS[impact];

@@ -78,7 +78,7 @@ export interface Knowledge {
 
 const fits = ({ difference, hasSameResults }: Candidate): boolean => hasSameResults && isEmpty(difference);
 const successesOf = ({ answers }: Outcome): number => answers.filter(({ ok }) => ok).length;
-const hasServerError = ({ ok, status }: Outcome['answers'][number]): boolean => !ok && (status ?? 500) >= 500;
+export const hasServerError = ({ ok, status }: Outcome['answers'][number]): boolean => !ok && (status ?? 500) >= 500;
 
 /** The serial run has all calls of the trial, and loses none of their requests. */
 const isComplete = ({ calls, schedule }: Experiment, { experiment }: Trial): boolean =>

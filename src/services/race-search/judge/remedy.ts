@@ -9,6 +9,10 @@ export interface BlamedStatement {
   /** `first` begins the unprotected part of the operation, and `harmful` does the damage. `rival` is the other call's, in between. */
   readonly role: 'first' | 'rival' | 'harmful';
   readonly text: string;
+  /** Present if `text` is cut: the statement, shortened around the columns that conflict and its WHERE clause. */
+  readonly excerpt?: string;
+  /** Present if no client waited for it. */
+  readonly isBackground?: true;
   /** The table, the pattern of the key, or the host at which it conflicts. */
   readonly table?: string;
   /** Null if it is not known. */

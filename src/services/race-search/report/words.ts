@@ -1,7 +1,7 @@
 /** Describes an objection as a bug report would: what was expected, what happened, and the rows that differ. */
 
 import { groupBy } from '../../../base/core/index.ts';
-import type { Answer, Experiment, Timing } from '../../experiments/index.ts';
+import { type Answer, type Experiment, resultInWords, type Timing } from '../../experiments/index.ts';
 import { type FaultWords, faultOf } from '../../faults/index.ts';
 import { contrast } from '../effects/difference-words.ts';
 import { answerOf, operationOf, type Trial } from '../effects/effects.ts';
@@ -18,7 +18,7 @@ export interface Description {
   readonly details: readonly string[];
 }
 
-const resultOf = ({ status, error }: Answer): string => String(status ?? error);
+const resultOf = (answer: Answer): string => (answer.status === null ? String(answer.error) : resultInWords(answer).replace('status ', ''));
 
 function resultsOf({ experiment, outcome: { answers } }: Trial, firstResult?: string): string {
   const results = answers.map((answer, i) => `${operationOf(experiment, answer)} ${(i === 0 && firstResult) || resultOf(answer)}`);
@@ -31,16 +31,16 @@ function prefixInWords({ prefix, start }: Experiment): readonly string[] {
   );
   const without = start === undefined || start.without.length === 0 ? '' : ` (without ${start.without.join(', ')})`;
   const parts = [
-    ...(start === undefined ? [] : [`the recorded requests${start.before === null ? '' : ` before ${start.before}`}${without}`]),
+    ...(start === undefined ? [] : [`the recording${start.before === null ? '' : ` up to ${start.before}`}${without}`]),
     ...counts,
   ];
   const made = prefix.flatMap(({ operation, extrapolation }) => {
     if (extrapolation === undefined) return [];
     const { tables, times, undoesCall } = extrapolation;
-    const how = `${undoesCall ? `took that ${operation} back, and ` : ''}wrote to ${tables.map(({ table }) => table).join(', ')}`;
-    return `This rests on made rows: to reach the limit, Lightcone ${how} what ${times} more of ${operation} would leave.`;
+    const how = `${undoesCall ? `undid that ${operation}, and ` : ''}changed ${tables.map(({ table }) => table).join(', ')}`;
+    return `To reach the limit quickly, Lightcone ${how} as ${times} more requests of ${operation} would.`;
   });
-  return parts.length === 0 ? [] : [`First: ${parts.join(', ')}.`, ...made];
+  return parts.length === 0 ? [] : [`Sent beforehand: ${parts.join(', then ')}.`, ...made];
 }
 
 function orderInWords({ experiment: { calls, schedule }, outcome }: Trial): string {

@@ -165,7 +165,7 @@ export class Comparison {
       [hasEndedList ? NONE : (coverage.places ?? NONE), 'place', ''],
       [coverage.redeliveries ?? NONE, 'operation', 'the redeliveries of '],
       [coverage.pairs, 'pair', ''],
-      [coverage.triples, 'triple', ''],
+      [coverage.triples, 'three-request case', ''],
       [coverage.retries, 'operation', 'the retries of '],
     ] as const;
     const left = parts.flatMap(([{ done, total }, noun, what]) => (done < total ? `${what}${total - done} of ${plural(total, noun)}` : []));

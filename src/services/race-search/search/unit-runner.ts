@@ -26,7 +26,7 @@ const MOST_LABELS = 4;
 const PAIR_LIMITS = {
   'no-state': ', whose requests succeed together in no state of the recording',
   'one-instance': ' on two instances, because only the first has the logins or files of the replay',
-  'many-steps': ` at every conflicting statement: there are more than ${MOST_POINTS}, so only the likeliest were held`,
+  'many-steps': ` at every conflicting statement: there are more than ${MOST_POINTS}, so only the likeliest were tried`,
 } as const;
 
 export interface Manner {

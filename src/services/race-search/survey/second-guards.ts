@@ -32,7 +32,8 @@ export function* holdsForRealCalls(survey: Survey, { trial, order }: Objection, 
   if (made?.extrapolation === undefined) return true;
   const [{ operation, variant, settleMs }, { times, undoesCall }] = [made, made.extrapolation];
   const isCostly = times > Math.min(MOST_REAL.steps / steps.length, MOST_REAL.waitMs / settleMs, MOST_CHANGES / 2 / changes.length);
-  const doubt = (why: string): void => onDoubt(`which came only on made rows, ${why}: lower the limit to 1 in \`setup\` or \`env\``);
+  const doubt = (why: string): void =>
+    onDoubt(`which came only with rows that Lightcone added to reach a limit, ${why}: lower the limit to 1 in \`setup\` or \`env\``);
   const unmoved = undoesCall || isCostly ? yield* findUnmoved(survey, trial, made) : undefined;
   if (unmoved !== undefined) doubt(`while real calls would also use up ${unmoved}`);
   if (unmoved !== undefined || isCostly) return unmoved === undefined;

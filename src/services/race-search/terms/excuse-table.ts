@@ -67,7 +67,7 @@ export const EXCUSES = {
   },
   'unusual-answer': { basis: 'guess', reason: 'the answer is unlike that of any success, so it may be a refusal' },
   'server-error': { basis: 'guess', reason: 'nothing is damaged, and the client may try again after a timeout or a conflict' },
-  'handled-error': { basis: 'guess', reason: 'the service may have handled the error, or the hold alone may have caused it' },
+  'handled-error': { basis: 'guess', reason: 'the service may have handled the error, or the test paused the other request too long' },
   'overlapping-jobs': {
     basis: 'guess',
     reason: 'the same happens after serial requests, if the job of one overlaps the next request or its job',

@@ -97,6 +97,7 @@ export class SqlExecution {
     const more = this.#rowCount > 1 ? '; ...' : '';
     exchange.result = oneLine(first === undefined ? head : `${head}: ${first.join(', ')}${more}`, LONGEST_RESULT);
     exchange.failed = isRefused;
+    if (exchange.traits?.aggregate === 'count' && String(this.#rows[0]?.values) === '0') exchange.countsZero = true;
     [exchange.rowCount, exchange.changedRows] = [count, changesRows ? count : undefined];
     const statement = this.#statements[this.#results.length];
     // An unknown statement, such as CALL, may have several results.

@@ -68,8 +68,9 @@ export const withClause = (sql: string, clause: string): string => {
   return `${sql.slice(0, end)}\n${clause}${sql.slice(end)}`;
 };
 
-const isWord = (token: Token | undefined, ...words: readonly string[]): boolean => token?.kind === 'word' && words.includes(token.value);
-const isSign = (token: Token | undefined, sign: string): boolean => token?.kind === 'sign' && token.value === sign;
+export const isWord = (token: Token | undefined, ...words: readonly string[]): boolean =>
+  token?.kind === 'word' && words.includes(token.value);
+export const isSign = (token: Token | undefined, sign: string): boolean => token?.kind === 'sign' && token.value === sign;
 const joined = (tokens: readonly Token[]): string => tokens.map(({ shown, afterSpace }) => (afterSpace ? ` ${shown}` : shown)).join('');
 
 /** The index of the token after the list of columns that begins at `from`. */

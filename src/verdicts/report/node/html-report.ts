@@ -49,7 +49,8 @@ export function packReport(document: ReportDocument, filter: TextFilter, otherBy
 
 /** Returns the whole file. Throws LC_ENVIRONMENT if the page is missing and cannot be built. */
 export function htmlReport(document: ReportDocument, template: string = pageTemplate('template')): string {
-  const summary = `${words[document.verdict]} Again: ${document.rerun}`;
+  const isViolation = document.isSimulated === true && document.verdict === 'violation';
+  const summary = `${isViolation ? 'VIOLATION: the simulation broke an invariant.' : words[document.verdict]} Again: ${document.rerun}`;
   return fillTemplate(template, {
     DATA: packReport(document, (data) => data, template.length + document.title.length + summary.length + 1000),
     TITLE: escapeXml(document.title),

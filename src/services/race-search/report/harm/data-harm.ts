@@ -79,7 +79,7 @@ function harmOfRow({ kind, line }: Discrepancy, difference: Difference): string 
   }
   const isCounted = fact.kind === 'inserted' && actual.length !== expected.length;
   if (!isCounted || (!isRow(fact) && actual.length + expected.length === 1))
-    return `${subjectOf(fact)} ${kind === 'extra' ? 'is written, unlike in the serial run' : 'is missing'}`;
+    return `${subjectOf(fact)} ${kind === 'extra' ? 'is written, but should not be' : 'is missing'}`;
   const place = isRow(fact) ? fact.title : fact.place.replaceAll('#', '*');
   // A flag such as `removed` is a part of most checks, and says nothing about the row.
   const rankOf = (path: string): number =>

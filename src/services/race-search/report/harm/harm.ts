@@ -2,12 +2,14 @@
 
 import { type Answer, resultInWords } from '../../../experiments/index.ts';
 import { faultOf } from '../../../faults/index.ts';
+import type { ServiceStep } from '../../../steps/index.ts';
 import { answerOf, operationOf, type Trial } from '../../effects/effects.ts';
 import { leavesOf } from '../../effects/values.ts';
 import type { WrongAnswer } from '../../judge/answers.ts';
 import { deadlockIn } from '../../judge/deadlocks.ts';
 import { placeOf } from '../../judge/finding.ts';
-import type { CallFailure, Objection } from '../../judge/judge.ts';
+import { type CallFailure, hasServerError, type Objection } from '../../judge/judge.ts';
+import { lockFailureIn } from '../../judge/locked-database.ts';
 import { harmToData } from './data-harm.ts';
 import { valueInWords } from './field-words.ts';
 
@@ -33,7 +35,9 @@ function harmOfFailure({ trial, order }: Objection, failure: CallFailure): strin
   }
   if (failure.kind === 'server-error') {
     const usual = answerOf(order, failure.id);
-    return describe(answerOf(trial, failure.id) as Answer) + (usual?.status ? ` instead of ${usual.status}` : '');
+    return (
+      describe(answerOf(trial, failure.id) as Answer) + (usual?.status ? ` instead of ${resultInWords(usual).replace('status ', '')}` : '')
+    );
   }
   const step = failure.kind === 'a deadlock' ? deadlockIn(outcome) : outcome.steps.find(({ collision }) => collision === failure.kind);
   const tables = [...(step?.writes ?? []), ...(step?.reads ?? [])].map((name) => name.slice(name.indexOf(' ') + 1));
@@ -48,7 +52,8 @@ function harmOfAnswer(trial: Trial, { id, difference, sharedPath, unstored }: Wr
   const operation = trial.experiment.calls.find((call) => call.id === id)?.operation;
   if (unstored !== undefined)
     return `the ${unstored.path.slice(1) || 'value'} that ${operation} returns is not stored in ${unstored.place}`;
-  if (sharedPath === undefined) return harmToData(difference, false) ?? `${operation} gets an answer that no serial order gives`;
+  if (sharedPath === undefined)
+    return harmToData(difference, false) ?? `${operation} gets an answer that it never gets without the overlap`;
   const shared = leavesOf(answerOf(trial, id)?.body ?? null, '').get(sharedPath) ?? [];
   return `${operation} and another call get the same ${sharedPath.slice(1) || 'answer'}: ${valueInWords(shared)}`;
 }
@@ -64,15 +69,34 @@ function harmOfResults(objection: Objection): string {
   return `${succeed}, but ${place} is as if ${serial.length === 0 ? 'none' : `only ${serial.length}`} had`;
 }
 
-function harmOfEffects({ trial, order, difference }: Objection & { readonly kind: 'effects' }): string {
+/** The error that only the overlap has. Developers know it from their logs, so it comes before the data that it leaves. */
+function errorOfOverlap(objection: Objection): string | null {
+  const { trial, order } = objection;
+  if (lockFailureIn(trial) !== undefined) return harmOfFailure(objection, { kind: 'a locked database' });
+  const isNew = ({ errorCode, collision }: ServiceStep): boolean =>
+    (errorCode !== undefined || collision !== null) &&
+    !order.outcome.steps.some((step) => step.errorCode === errorCode && step.collision === collision);
+  const failedSteps = trial.outcome.steps.filter(isNew);
+  const collision = failedSteps.find((step) => step.collision !== null)?.collision;
+  if (collision) return harmOfFailure(objection, { kind: collision });
+  const failed = trial.outcome.answers.find((answer) => hasServerError(answer) && !order.outcome.answers.some(hasServerError));
+  if (failed === undefined) return null;
+  const errorCode = failedSteps[0]?.errorCode;
+  return harmOfFailure(
+    objection,
+    errorCode ? { kind: 'a failed statement', statement: '', errorCode } : { kind: 'server-error', id: failed.id },
+  );
+}
+
+function harmOfEffects(objection: Objection & { readonly kind: 'effects' }): string {
+  const { trial, order, difference } = objection;
   const { schedule, calls } = trial.experiment;
   const { answers } = trial.outcome;
   const successes = successesOf(trial);
   const isOverlap = calls.length > 1 && (schedule.kind === 'overlap' || schedule.kind === 'together');
   const harm = harmToData(difference, isOverlap && successes.length === calls.length) ?? 'the data differs';
-  const collided = isOverlap ? trial.outcome.steps.find(({ collision }) => collision === 'a duplicate key') : undefined;
-  if (collided !== undefined && order.outcome.steps.every(({ collision }) => collision === null))
-    return `${harmToData(difference, false) ?? harm}, after a duplicate key in ${collided.accesses[0]?.name ?? collided.peer}`;
+  const error = isOverlap ? errorOfOverlap(objection) : null;
+  if (error !== null) return `${error}, and ${harmToData(difference, false) ?? harm}`;
   const last = answers.at(-1);
   if (answers.length > calls.length && last?.ok === false) return `${harm}, and the retry gets ${resultInWords(last)}`;
   const hasSurplus = isOverlap && successes.length > Math.max(1, successesOf(order).length);

@@ -1,0 +1,51 @@
+/** Ranks the damage of a conflict, so that a report can begin with the worst finding. It never changes a verdict. */
+import { hasKeys, outlineOfStep } from '../../../stores/index.ts';
+import type { Conflict } from '../../causes/conflicts.ts';
+import type { Difference, Line } from '../../effects/difference.ts';
+import { answerOf, type Trial } from '../../effects/effects.ts';
+import { isNumber } from '../../effects/values.ts';
+import type { Impact } from '../../judge/finding.ts';
+import type { CallFailure, Objection } from '../../judge/judge.ts';
+import type { Survey } from '../../survey/survey.ts';
+import { discrepanciesOf } from './discrepancies.ts';
+
+/** A number with any other name, such as a counter of views, ranks like other wrong data. */
+const AMOUNT = /amount|balance|credit|price|cents|total|stock|quantity|points|quota|remaining|available|fund|paid/i;
+
+const countSuccesses = ({ outcome }: Trial): number => outcome.answers.filter(({ ok }) => ok).length;
+
+const passesRefusal = ({ trial, order }: Objection): boolean => countSuccesses(trial) > countSuccesses(order);
+
+const hasWrongAmount = (difference: Difference): boolean =>
+  discrepanciesOf(difference).some(({ line, fields }) =>
+    fields.some(({ path, actual }) => isNumber(actual) && AMOUNT.test(path.slice(line.fact.scope.length))),
+  );
+
+/** The request has lost the race for a key, or would have been refused anyway. Deadlocks and locked databases need other fixes. */
+function isErrorOfLoser({ order }: Objection, failure: CallFailure): boolean {
+  return failure.kind === 'a duplicate key' || (failure.kind === 'server-error' && answerOf(order, failure.id)?.ok === false);
+}
+
+/** The request has found a whole table empty and fills it. No request deletes from that table, so the race is possible only once. */
+function needsEmptyTable({ profiles }: Survey, { cycle, objection }: Conflict): boolean {
+  if (cycle === undefined || cycle.closing.data !== cycle.opening.data || cycle.closing.to.access.action !== 'insert') return false;
+  const { step, access } = cycle.opening.from;
+  if (hasKeys(step.peer) || outlineOfStep(step).conditions?.length !== 0) return false;
+  // A count that refuses the second request may guard a limit, and a count that is stored may give the next number.
+  const isEmpty = step.isEmpty ? outlineOfStep(step).greatestOf === null : step.countsZero === true && !passesRefusal(objection);
+  const accesses = [...profiles.values()].flatMap(({ paths }) => paths.flat()).flatMap((each) => each.accesses);
+  return isEmpty && !accesses.some(({ name, action }) => name === access.name && action === 'delete');
+}
+
+export function impactOf(survey: Survey, conflict: Conflict): Impact {
+  const { objection } = conflict;
+  if (objection.kind === 'error') return isErrorOfLoser(objection, objection.failure) ? 'server-error' : 'other';
+  if (objection.kind === 'answer') return 'other';
+  const damaged = [...objection.difference.extra, ...objection.difference.missing];
+  if (damaged.some(({ fact }) => fact.kind === 'called') || hasWrongAmount(objection.difference)) return 'amount';
+  if (needsEmptyTable(survey, conflict)) return 'empty-table';
+  const ambient = survey.starts.recorded?.ambientEffects ?? [];
+  const isOfSessionOrCache = ({ fact }: Line): boolean => fact.expires || ambient.some(({ place }) => place === fact.place);
+  if (passesRefusal(objection)) return 'amount';
+  return damaged.length > 0 && damaged.every(isOfSessionOrCache) ? 'other' : 'data';
+}

@@ -1,0 +1,38 @@
+/** The requests of a finding with their methods and paths, and its fault. The name of an operation alone may mislead. */
+import { faultOf } from '../../faults/index.ts';
+import type { ComparisonFinding, FindingRequest } from '../judge/finding.ts';
+import type { Survey } from '../survey/survey.ts';
+
+/** Leaves out the query, which may have a token. */
+const REQUEST_LINE = /^([A-Z]+) (?:\w+:\/\/[^/\s]*)?(\/[^\s?#]{0,99})/;
+const MOST_ROUTES = 3;
+
+/** An operation that was written by hand may send several requests. Those that can write are named, or else the reading ones. */
+function routesIn(requests: readonly string[]): string | null {
+  const routes = [...new Set(requests.flatMap((request) => REQUEST_LINE.exec(request)?.slice(1).join(' ') ?? []))];
+  const writing = routes.filter((route) => !/^(GET|HEAD|OPTIONS) /.test(route));
+  const named = writing.length > 0 ? writing : routes;
+  return [...named.slice(0, MOST_ROUTES), ...(named.length > MOST_ROUTES ? ['...'] : [])].join(', then ') || null;
+}
+
+function requestsOf({ starts, profiles }: Survey, { evidence, cause }: ComparisonFinding): readonly FindingRequest[] {
+  const { experiment, outcome } = evidence;
+  const routeOf = (operation: string, id?: number): string | null =>
+    starts.recorded?.operations.find(({ name }) => name === operation)?.request ??
+    routesIn(outcome?.answers.find((answer) => answer.id === id)?.requests ?? []) ??
+    routesIn(profiles.get(operation)?.found.outcome.answers[0]?.requests ?? []);
+  const earlier = (cause?.statements ?? []).filter((statement) =>
+    experiment.calls.every(({ operation }) => operation !== statement.operation),
+  );
+  return [
+    ...experiment.calls.map(({ operation, id }) => ({ operation, route: routeOf(operation, id) })),
+    ...earlier.map(({ operation }) => ({ operation, route: routeOf(operation), isEarlier: true as const })),
+  ];
+}
+
+export function describeRun(survey: Survey, finding: ComparisonFinding): Pick<ComparisonFinding, 'requests' | 'fault'> {
+  const { experiment, outcome, serial } = finding.evidence;
+  const reference = (serial?.experiment ?? experiment).schedule;
+  const events = (outcome && faultOf(experiment)?.describe({ experiment, outcome }, reference, survey.timing).events) ?? [];
+  return { requests: requestsOf(survey, finding), ...(events.length > 0 && { fault: events.join(' ') }) };
+}
