@@ -7,11 +7,12 @@ import {
   causeLines,
   describeHarm,
   describeRequests,
+  folderOfCause,
   hasPlainCause,
   placesOfCause,
   remedyLines,
 } from '../../services/findings/index.ts';
-import { type DescribedFinding, headlineOf, minorReasonOf } from '../../services/race-search/index.ts';
+import { type DescribedFinding, headlineOf, minorReasonOf, type Remedy } from '../../services/race-search/index.ts';
 import { cutTo, firstLines, wrap } from '../../verdicts/report/index.ts';
 import type { Arguments } from '../shell/arguments.ts';
 import type { Io } from '../shell/verb.ts';
@@ -62,6 +63,8 @@ function shortLines(finding: DescribedFinding, run: RunLines, width: number): re
   const paragraph = (text: string, most: number): readonly string[] => firstLines(wrap(INDENT, text, INDENT, width), most, width);
   const requests = describeRequests(finding);
   const harm = hasPlainCause(finding) && requests ? `${requests} (${cause?.kind}): ${headlineOf(finding)}` : describeHarm(finding);
+  const folder = folderOfCause(finding);
+  const withShortPaths = (remedy: Remedy): Remedy => ({ ...remedy, advice: remedy.advice.replaceAll(` ${folder}`, ' ') });
   const needsRun = (cause?.statements.length ?? 0) === 0;
   const filled = needsRun ? details.filter((detail) => detail.trim() !== '' && fault?.includes(detail) !== true) : [];
   const text = [
@@ -79,7 +82,7 @@ function shortLines(finding: DescribedFinding, run: RunLines, width: number): re
     ...text.map((line) => cutTo(line, 2 * width)),
     ...causeLines(finding, width, true),
     ...(needsRun ? indented(run(RUN_LINES)) : []),
-    ...bestRemedyLines(remedies, width, INDENT),
+    ...bestRemedyLines(remedies.map(withShortPaths), width, INDENT),
   ];
 }
 

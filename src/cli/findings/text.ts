@@ -1,7 +1,6 @@
 /** A report as text for the terminal. */
 
 import {
-  answerLines,
   type Detail,
   describeReviewItem,
   howToSettle,
@@ -17,6 +16,7 @@ import { findingLines, type Layout, minorLine, runSection, terminalLayout } from
 import type { Report, ReportedFinding, Summary } from './report.ts';
 
 const INDENT = '  ';
+const REVIEW_BESIDE_FINDINGS = 3;
 const BELOW_VERDICT = '        ';
 
 export const howToAccept = (finding: DescribedFinding): string => `If this is intended: ${acceptLine(exactNameOf(finding))}`;
@@ -33,10 +33,11 @@ export function showNotTested(io: Io, notTested: readonly string[] = [], indent 
 export const HOW_TO_SETTLE = howToSettle('--strict');
 
 /** Outside a terminal each item stays on one line, because scripts search for whole lines. */
-export function showReview(io: Io, review: readonly ReviewItem[] = []): void {
+export function showReview(io: Io, review: readonly ReviewItem[] = [], most = Number.POSITIVE_INFINITY): void {
   if (review.length === 0) return;
   io.out('To review:');
-  for (const item of review) io.out(`  ${wrapped(describeReviewItem(item), '    ', io.reportWidth).trimStart()}`);
+  for (const item of review.slice(0, most)) io.out(`  ${wrapped(describeReviewItem(item), '    ', io.reportWidth).trimStart()}`);
+  if (review.length > most) io.out(`  and ${review.length - most} more (--verbose lists all)`);
   io.out(wrapped(HOW_TO_SETTLE, '', io.reportWidth));
 }
 
@@ -53,7 +54,8 @@ export function findingText(io: Io, report: Report, reported: ReportedFinding, p
   const body = isSingle ? runSection(run, layout, singleVerdictLines) : findingLines(finding, position, run, layout);
   const commands = [
     ...(layout.isVerbose && repeats !== undefined ? [`Seen in ${repeats.seen} of ${counted(repeats.tried, 'run')}.`] : []),
-    ...(hasOperations && (layout.isVerbose || isSingle) ? [howToAccept(finding)] : []),
+    // The name of a finding with an `exactName` would also accept another finding.
+    ...(hasOperations && (layout.isVerbose || isSingle || finding.exactName !== undefined) ? [howToAccept(finding)] : []),
     seed === null ? `Check your fix: ${rerun}` : `Seed ${seed}; again: ${rerun}`,
     ...(seed === null && !layout.isVerbose ? [] : furtherCommands).map(({ label, text }) => `${label}: ${text}`),
   ];
@@ -67,7 +69,7 @@ function showFindings(io: Io, report: Report, layout: Layout): void {
   for (const [index, reported] of report.findings.entries()) {
     if (!isShort(index) || !isShort(index - 1)) io.out('');
     if (reported.finding.isOtherRace && report.findings[index - 1]?.finding.isOtherRace !== true)
-      io.out([...answerLines(report.judged.comparison), 'Other findings, not the target of --only:'].join('\n'));
+      io.out('Other findings, not the target of --only:');
     const position = String(index + 1);
     io.out(isShort(index) ? minorLine(reported.finding, position) : findingText(io, report, reported, position, layout));
   }
@@ -87,7 +89,7 @@ function showVerdict(io: Io, { judged, findings, announced, scope, result, engin
     const [only] = findings.length === 1 ? findings : [];
     if (hasOperations) io.out(INDENT + (only ? howToAccept(only.finding) : `If a finding is intended: ${acceptLine('ITS NAME')}`));
   }
-  showReview(io, judged.review);
+  showReview(io, judged.review, isVerbose ? Number.POSITIVE_INFINITY : REVIEW_BESIDE_FINDINGS);
 }
 
 /** A pass or an unknown verdict. The search of a protocol has no `outcome`. */

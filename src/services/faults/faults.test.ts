@@ -109,7 +109,7 @@ const EXPECTED: { readonly [name: string]: { aims: string[]; circumstance: strin
   reset: {
     aims: ['INSERT', 'COMMIT', 'POST /charge'],
     circumstance: 'pay is interrupted',
-    event: 'After COMMIT, its answer is lost.',
+    event: 'After COMMIT, the connection breaks before its answer arrives.',
     cause: 'unfinished work at POST /charge',
   },
   stall: {

@@ -16,6 +16,13 @@ export const placesOfCause = ({ cause }: DescribedFinding): readonly string[] =>
   ...new Set((cause?.statements ?? []).flatMap((statement) => (statement.role === 'rival' ? [] : (placeOf(statement) ?? [])))),
 ];
 
+/** The folder that all files of the steps share, with its last slash. The steps show it, so a remedy need not. */
+export function folderOfCause({ cause }: DescribedFinding): string {
+  const [first = '', ...others] = (cause?.statements ?? []).flatMap(({ source }) => source?.file ?? []);
+  const folders = Array.from(first.matchAll(/\//g), ({ index }) => first.slice(0, index + 1));
+  return folders.findLast((folder) => others.every((file) => file.startsWith(folder))) ?? '';
+}
+
 /** The other sentences name the operation, so its name follows the route unless the path has it. */
 function describeRequest({ operation, route }: FindingRequest): string {
   if (route === null) return operation;
@@ -57,7 +64,7 @@ function stepLines(finding: DescribedFinding, statements: readonly BlamedStateme
     const atPlace = place === null ? [] : statements.slice(0, i).filter((other) => placeOf(other) === place);
     const twin = atPlace.find((other) => textOf(other) === text);
     if (twin !== undefined) return `${head}the same statement as step ${statements.indexOf(twin) + 1}`;
-    const code = atPlace.length === 0 ? (statement.source?.code ?? null) : null;
+    const code = atPlace.length === 0 ? (statement.source?.code?.replace(/ {2,}/g, ' ') ?? null) : null;
     if (code === null && head.length + text.length <= width) return head + text;
     const first = code === null ? head.trimEnd() : head + cutTo(code, Math.max(SHORTEST_CODE, width - head.length));
     return [first, ...wrap(BELOW_STEP, text, BELOW_STEP + INDENT, width)];

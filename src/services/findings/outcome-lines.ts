@@ -70,7 +70,7 @@ export function outcomeLines(outcome: SearchOutcome, detail: Detail = 'usual'): 
     ...(rollouts === undefined ? [] : describeRollouts(rollouts)),
     ...placeLines(comparison?.places, MOST_PLACES[detail]),
     ...(comparison === undefined || detail === 'least' ? [] : [`tried: ${describeComparison(comparison)}`]),
-    ...(comparison?.leftOut === undefined ? [] : [`--quick left out: ${comparison.leftOut}`]),
+    ...(comparison?.leftOut === undefined || detail === 'least' ? [] : [`--quick left out: ${comparison.leftOut}`]),
     ...(comparison?.notes ?? []).map((note) => `note: ${note}`),
     ...accepted.map(({ name, reason }) => `accepted: ${name} (${reason})`),
     ...acceptedNotSeen.map((entry) => `accepted, but no longer found: ${entry}`),

@@ -38,7 +38,7 @@ const COMPLETE: RealResult = {
   servers: ['PostgreSQL 15.8'],
 };
 
-/** `early` were confirmed, and printed, before the search had this result. */
+/** `early` were announced before the search had this result. */
 function report(
   result: Partial<RealResult>,
   options = '',
@@ -48,7 +48,7 @@ function report(
   const judge = (found: Partial<RealResult>) => judgeResult({ name: 'shop', accept }, { ...COMPLETE, ...found }, circumstances);
   const redact = (text: string): string => text.replaceAll('hunter2', '[redacted]');
   const finished = { file: 'program.mjs', name: 'shop', engines: { postgres: 'PostgreSQL 15.8' }, unreplaced: [], seconds: 2 };
-  const common = { ...finished, printed: new AnnouncedFindings(), isInterrupted, args: argumentsOf(options), redact };
+  const common = { ...finished, announced: new AnnouncedFindings(), isInterrupted, args: argumentsOf(options), redact };
   const io = recordingIo(environment);
   for (const finding of early) reportSoFar({ ...common, judged: judge({ findings: [finding] }) }, io);
   const { output, files, exit, annotations } = renderReport({ ...common, judged: judge(result) }, io);
@@ -61,10 +61,11 @@ describe('a finding that is not confirmed', () => {
   const waiting = { ...RACE, cause, isUnconfirmed: true };
   const command = 'npx lightcone check program.mjs --only race:pay+pay:orders';
 
-  it('is announced by one line, and printed in full when it is confirmed', () => {
+  it('gets one line while the search runs, also when it is confirmed later', () => {
     const line = 'found race:pay+pay:orders (not confirmed yet: Two payments of one order both succeed.)';
     expect(report({}, '', { early: [waiting, waiting] }).earlyOut.trim()).toBe(line);
-    expect(report({}, '', { early: [waiting, RACE] }).earlyOut).toContain('Seen in 4 of 5 runs.');
+    expect(report({}, '', { early: [waiting, RACE] }).earlyOut.trim()).toBe(line);
+    expect(report({}, '', { early: [waiting] }).out).toContain('race:pay+pay:orders was not confirmed, so it is no finding');
   });
 
   it('gives UNKNOWN, with its cause and its command in every output', () => {
@@ -162,16 +163,15 @@ describe('the list of places', () => {
   });
 });
 
-describe('a finding that was printed when it was confirmed', () => {
+describe('a finding that was announced during the search', () => {
   const first = { ...RACE, causeId: 'cause 0' };
 
-  it('is whole and redacted, and the end only says what has changed', () => {
-    const narrowed = { ...first, exactName: `${RACE.name}:status`, details: [...RACE.details, 'The same cause gives race:a+b.'] };
-    const { earlyOut, out, files } = report({ findings: [narrowed] }, '--junit a.xml', { early: [first, narrowed] });
-    expect(earlyOut).toMatch(/FINDING 1 {2}race:pay\+pay:orders\n.*by \[redacted\].*shop\.py:31.*Again: /s);
-    expect((earlyOut + out).match(/FINDING|paid twice/g)).toHaveLength(2);
-    expect(out).toMatch(/1\. race:pay\+pay:orders\n.*\n +The same cause gives race:a\+b\.\n.*\n.*\n +Again: .*orders:status/);
-    expect(files[0]?.content).toContain('shop.py:31');
+  it('is printed once, at the end, with the name that accepts no other finding', () => {
+    const narrowed = { ...first, exactName: `${RACE.name}:status` };
+    const { earlyOut, out } = report({ findings: [narrowed] }, '', { early: [first, narrowed] });
+    expect(earlyOut.trim()).toBe(`found ${RACE.name} (${RACE.summary})`);
+    expect(out.match(/FINDING|paid twice/g)).toHaveLength(2);
+    expect(out).toMatch(/accept: \{ 'race:pay\+pay:orders:status'.*\n {2}Check your fix: .*orders:status/);
   });
 
   it('is withdrawn if a later name of it is accepted', () => {
@@ -179,7 +179,7 @@ describe('a finding that was printed when it was confirmed', () => {
       early: [first],
       accept: { 'race:a+b': 'known' },
     });
-    expect([exit, out]).toEqual([0, expect.stringContaining(`finding 1 (${RACE.name}) is accepted after all`)]);
+    expect([exit, out]).toEqual([0, expect.stringContaining(`${RACE.name} is accepted after all`)]);
   });
 
   it('leaves the standard output to --json', () => {
@@ -189,18 +189,18 @@ describe('a finding that was printed when it was confirmed', () => {
 });
 
 describe('the report of a search on real processes', () => {
-  it('shows a finding with its repeats, the relevant steps and those around the hit, and the command that repeats it', () => {
+  it('shows a finding without a cause with its most relevant steps, and the command that repeats it', () => {
     const { out, exit } = report({ findings: [RACE] }, '--nodes 3 --database postgres://me:s3cret@localhost/x');
     expect(exit).toBe(1);
     expect(out).toContain('FINDING 1  race:pay+pay:orders\n');
-    expect(out).toMatch(/\n {2}> n1 {2}pay +SELECT 20 <b> {2}\(shop\.py:31\)\n {4}n2 {2}\(background\) {2}SELECT 21/);
-    expect(out.match(/SELECT/g)).toHaveLength(14);
-    expect(out).toMatch(/SELECT 26 <b>\n {4}\.{3}\n.*SELECT 38 <b>\n {4}\(26 more/);
-    expect(out).toContain('Seen in 4 of 5 runs.');
+    expect(out).toMatch(/\n {4}> n1 {2}pay +SELECT 20 <b> {2}\(shop\.py:31\)\n {6}n2 {2}\(background\) {2}SELECT 21/);
+    expect(out.match(/SELECT/g)).toHaveLength(8);
+    expect(out).toMatch(/SELECT 23 <b>\n +\.{3}\n.*SELECT 38 <b>\n +\(32 more/);
+    expect(report({ findings: [RACE] }, '--verbose').out).toContain('Seen in 4 of 5 runs.');
     expect(out).toMatch(
-      /Again: npx lightcone check program.mjs --database '?postgres:\/\/me:PASSWORD@localhost\/x'? --only '?race:pay\+pay:orders'? --nodes 3\n/,
+      /Check your fix: npx lightcone check program.mjs --database '?postgres:\/\/me:PASSWORD@localhost\/x'? --only '?race:pay\+pay:orders'? --nodes 3\n/,
     );
-    expect(out).toContain('VIOLATION  1 finding in the serial comparison on real processes, in 2.0 s');
+    expect(out).toContain('VIOLATION  1 finding in 1 operation on real processes, in 2.0 s');
   });
 
   it('keeps secrets, control characters and line breaks of the services out of every output', () => {
@@ -236,10 +236,7 @@ describe('the report of a search on real processes', () => {
   it('passes a finding that is accepted under an alias, and lists what is to review', () => {
     const review = [{ name: 'race:view+view:pages', summary: 'A count differs.', excuse: 'counter', reason: 'it is a counter' }];
     const { out, exit } = report({ findings: [RACE], review }, '', { accept: { 'race:pay+refund:*': 'known', 'race:gone': 'fixed' } });
-    expect([exit, out.split('\n')[0]]).toEqual([
-      0,
-      'PASS    no violation in the serial comparison on real processes, in 2.0 s; 1 to review',
-    ]);
+    expect([exit, out.split('\n')[0]]).toEqual([0, 'PASS    no violation in 1 operation on real processes, in 2.0 s; 1 to review']);
     for (const line of ['accepted: race:pay+pay:orders (known)', 'no longer found: race:gone', 'To review:\n  race:view+view:pages'])
       expect(out).toContain(line);
   });
@@ -306,36 +303,75 @@ describe('a finding with a cause and remedies', () => {
   const tried: RealFinding = { ...RACE, harm: 'order 1 is paid twice', cause, remedies: [lock, key, index] };
   const pending: RealFinding = { ...tried, remedies: [{ ...index, status: 'pending', result: 'The search was cut off.' }, key] };
 
-  it('fits 40 lines, and --verbose has the rest', () => {
-    const details = ['Rows:', ...Array.from({ length: 50 }, (_, i) => `  row ${i}`), 'Answers: 200'];
-    const [text = ''] = report({ findings: [{ ...tried, details }] }).out.split('\nVIOLATION');
-    expect(text.trim().split('\n').length).toBeLessThanOrEqual(40);
-    expect(text).toMatch(/paid twice\n.*row 0\n.*Answers: 200.*Cause: lost update.*at shop\.js:3\n +\| sql\('\[redacted\]'.*--verbose/s);
-    expect(report({ findings: [{ ...tried, details }] }, '--verbose').out).toMatch(/row 49.*Cause:.*SELECT 39/s);
-  });
+  const requests = [1, 2].map(() => ({ operation: 'pay', route: 'POST /orders/1/payments' }));
+  const many = (count: number, fields: object = {}): RealFinding[] =>
+    Array.from({ length: count }, (_, i) => ({ ...tried, requests, name: `race:pay+pay:table${i}`, aliases: [], ...fields }));
 
-  it('gets its remedies in the summary if they were pending when it was printed', () => {
-    const { earlyOut, out } = report({ findings: [tried] }, '', { early: [pending] });
-    expect(earlyOut.match(/^Remed.*/gm)).toEqual(['Remedies are tried at the end of the search.']);
-    expect(out).toMatch(
-      /paid twice\n +at shop\.js:1 and shop\.js:3\n +Remedy \(tried, works\).*SELECT twins.*\(not tried\).*Not recommended/s,
-    );
-    expect(out).toContain(INDEX);
-    expect(out).not.toContain('FOR UPDATE');
-  });
-
-  it.each([[[]], [[tried]]])('has each remedy printed once', (early) => {
-    const { earlyOut, out } = report({ findings: [tried] }, '', { early });
-    expect((earlyOut + out).match(/Add an index|Send a key|race stays|VIOLATION/g)).toEqual([
-      'Add an index',
-      'Send a key',
-      'race stays',
-      'VIOLATION',
+  it('shows its route, its harm, its steps with their code, its best remedy and its command', () => {
+    const [, text = ''] = report({ findings: many(1) }).out.split(/^\n|\n\nVIOLATION/);
+    const step = (i: number, sender: string) => [
+      expect.stringMatching(new RegExp(`^  ${i}\\. ${sender} +shop\\.js:${i}  sql\\('\\[redacted\\]', value.*\\.{3}$`)),
+      expect.stringMatching(/^ {7}UPDATE orders SET/),
+    ];
+    expect(text.split('\n')).toEqual([
+      'FINDING 1  race:pay+pay:table0',
+      '  Two requests POST /orders/1/payments (pay) overlap (lost update): order 1 is paid twice',
+      ...step(1, 'first request'),
+      ...step(2, 'second request'),
+      ...step(3, 'first request'),
+      '  Remedy (tried, works): Add an index.',
+      expect.stringContaining(INDEX),
+      expect.stringMatching(/^ {2}Check your fix: npx lightcone check program.mjs --only '?race:pay\+pay:table0/),
     ]);
   });
 
+  it('has its details, its whole run and all remedies only with --verbose', () => {
+    const findings = [{ ...tried, details: ['Rows:', '  row 49'] }];
+    const parts = /row 49|Cause:|SELECT 39|Add an index|Send a key|race stays/g;
+    expect(report({ findings }).out.match(parts)).toEqual(['Add an index']);
+    expect(report({ findings }, '--verbose').out.match(parts)).toHaveLength(6);
+  });
+
+  it('keeps the sentence about a cause that its steps do not show', () => {
+    const { out } = report({ findings: [{ ...tried, cause: { ...cause, kind: 'read skew' } }] });
+    expect(out).toContain('Cause: read skew. It writes a stale value.');
+  });
+
+  it('fits 100 lines with six others, counting the lines of the search', () => {
+    const findings = many(7);
+    const { earlyOut, out } = report({ findings }, '', { early: findings });
+    expect((earlyOut + out).split('\n').length).toBeLessThanOrEqual(100);
+  });
+
+  it('comes before a less harmful finding, and a minor finding gets one line', () => {
+    const impacts = ['server-error', 'other', 'empty-table', 'data', 'amount'] as const;
+    const findings = impacts.map((impact) => ({ ...tried, requests, name: `race:pay+pay:${impact}`, aliases: [], impact }));
+    const { out } = report({ findings });
+    expect(out.match(/(?<=^FINDING \d {2}race:pay\+pay:)\S+/gm)).toEqual(['amount', 'data', 'other', 'empty-table', 'server-error']);
+    expect(out).toMatch(
+      /\nFINDING 4 .*only while the table is empty.*\nFINDING 5 .*POST \/orders.*at shop\.js:3\n\nVIOLATION {2}5 findings/,
+    );
+    expect(report({ findings }, '--verbose').out.match(/Check your fix/g)).toHaveLength(5);
+  });
+
+  it('is shown with its steps if it is minor but the only finding', () => {
+    const { out, exit } = report({ findings: many(1, { impact: 'server-error' }) });
+    expect([exit, out]).toEqual([1, expect.stringContaining('2. second request')]);
+  });
+
+  it('names the routes of two operations, and the operations of one route', () => {
+    const withRefund = {
+      ...cause,
+      statements: statements.map((each) => (each.role === 'rival' ? { ...each, operation: 'refund' } : each)),
+    };
+    const outWith = (route: string): string =>
+      report({ findings: many(1, { cause: withRefund, requests: [...requests.slice(1), { operation: 'refund', route }] }) }).out;
+    expect(outWith('POST /refund')).toMatch(/payments \(pay\) and POST \/refund overlap.*1\. POST \/orders.*2\. POST \/refund /s);
+    expect(outWith('POST /orders/1/payments')).toMatch(/1\. pay .*2\. refund /s);
+  });
+
   it('shows a remedy as not tried if the search ended before its trial', () => {
-    expect(report({ findings: [pending] }, '', { early: [pending] }).out).toMatch(/\(not tried\): Add an index.*The search was cut off/s);
+    expect(report({ findings: [pending] }, '', { early: [pending] }).out).toContain('(not tried): Add an index');
     const [json] = JSON.parse(report({ findings: [pending] }, '--json').out).findings;
     expect(json).toMatchObject({
       harm: tried.harm,

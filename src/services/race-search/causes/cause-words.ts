@@ -4,6 +4,7 @@ import { columnKey, connectionOf } from '../../dependencies/index.ts';
 import { excerptOfStep, hasKeys, remediesOf } from '../../stores/index.ts';
 import type { BlamedSteps, Cause } from '../judge/remedy.ts';
 import { discrepanciesOf } from '../report/harm/discrepancies.ts';
+import { tellingPathsOf } from '../report/harm/field-words.ts';
 import { subjectOf } from '../terms/statements.ts';
 import { differingFacts } from './damage.ts';
 import { type Diagnosis, damagingStepOf, type RaceKind } from './diagnosis.ts';
@@ -62,7 +63,9 @@ export function blamedStepsOf(diagnosis: Diagnosis): BlamedSteps {
 function conflictingColumnsOf({ objection, first, harmful }: Diagnosis): readonly string[] {
   const discrepancies = objection.kind === 'effects' ? discrepanciesOf(objection.difference) : [];
   const differing = discrepancies.flatMap(({ line, fields }) =>
-    fields.slice(0, 2).map(({ path }) => path.slice(line.fact.scope.length + 1)),
+    (fields.length > 0 ? fields.map(({ path }) => path) : tellingPathsOf(line))
+      .slice(0, 2)
+      .map((path) => path.slice(line.fact.scope.length + 1)),
   );
   const isInsert = harmful?.accesses.some(({ action }) => action === 'insert') === true;
   const checked = (first?.accesses ?? []).flatMap(({ where }) => Object.keys(where));

@@ -45,6 +45,7 @@ interface Cause {
   readonly resemblingNames: string[];
   /** Maps each other broad name of this cause to its headline and impact. */
   readonly related: Map<string, { readonly harm: string; readonly impact: Impact }>;
+  readonly firstImpact: Impact;
   /** The worst of all its conflicts. */
   impact: Impact;
 }
@@ -79,7 +80,11 @@ export class Causes {
       const others = [...related]
         .filter(([name]) => !this.#causes.some((other) => other.finding.name === name))
         .sort(([, a], [, b]) => impacts.indexOf(a.impact) - impacts.indexOf(b.impact));
-      const [otherName, worst] = others.find(([, { harm }]) => harm !== finding.harm) ?? [];
+      const ownRank = impacts.indexOf(cause.firstImpact);
+      // An error is the symptom that users report, even if wrong data is worse.
+      const tellsMore = (name: string, impact: Impact): boolean =>
+        impacts.indexOf(impact) < ownRank || (name.startsWith('error:') && finding.kind !== 'error');
+      const [otherName, worst] = others.find(([name, { impact }]) => tellsMore(name, impact)) ?? [];
       const lines = others.slice(0, MOST_RELATED_LINES).map(([name, { harm }]) => `The same cause gives ${name} (${harm}).`);
       if (others.length > lines.length) lines.push(`It has ${others.length - lines.length} more names.`);
       const ownNames = [finding.name, ...namesOf(conflict).filter((name) => name.length > finding.name.length)];
@@ -227,6 +232,7 @@ export class Causes {
     const namesakes = this.#causes.filter((cause) => namesOf(cause.conflict)[1] === nameOfHarm).length;
     const numberedName = namesakes === 0 ? nameOfHarm : `${nameOfHarm}-${namesakes + 1}`;
     const finding = findingOf({ ...confirmation, objection: conflict.objection }, this.#survey.timing, notes);
+    const impact = impactOf(this.#survey, conflict);
     this.#causes.push({
       conflict,
       advice,
@@ -242,7 +248,8 @@ export class Causes {
       sites: [],
       damage: new Set(conflict.damage),
       related: new Map(),
-      impact: impactOf(this.#survey, conflict),
+      firstImpact: impact,
+      impact,
     });
     return name;
   }

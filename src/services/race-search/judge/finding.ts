@@ -58,7 +58,7 @@ export interface DescribedFinding {
   readonly fault?: string;
   /** @internal The worst damage of its cause. Absent: `other`. */
   readonly impact?: Impact;
-  /** @internal The worst harm that the same cause does in another run. */
+  /** @internal A worse harm, or an error, that the same cause gives in another run. */
   readonly otherHarm?: string;
   /** Present for most findings of the serial comparison. */
   readonly cause?: Cause;

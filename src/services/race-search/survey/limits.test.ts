@@ -13,7 +13,7 @@ const longestPrefixOf = ({ requests }: ModelRunner): number => Math.max(...reque
 it.each([5, 25, 26, 50, 1000])('a quick search finds the race at a limit of %i, and says whether it has made rows', async (limit) => {
   const { names, findings, notTested } = await new ModelRunner({ book: bookUpTo(limit) }).compare({ quick: true });
   expect([names, notTested]).toEqual([['race:book+book:seats'], []]);
-  expect(findings[0]?.details.join().includes(`wrote to seats what ${limit - 3} more of book would leave`)).toBe(limit > 25);
+  expect(findings[0]?.details.join().includes(`changed seats as ${limit - 3} more requests of book would`)).toBe(limit > 25);
 });
 
 it('a stock that is compared with exactly zero is not overshot', async () => {
@@ -48,7 +48,10 @@ it.each([
     40,
     30,
     [],
-    ['1 place of claim that the search did not reach', expect.stringMatching(/came only on made rows, and not after 37 real calls/)],
+    [
+      '1 place of claim that the search did not reach',
+      expect.stringMatching(/came only with rows that Lightcone added to reach a limit, and not after 37 real calls/),
+    ],
   ],
 ])('real calls decide on a limit of %i before a guard outside the rows that admits %i', async (limit, most, expected, lines) => {
   const claim: Handler = function* (state) {

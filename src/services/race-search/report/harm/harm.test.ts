@@ -71,3 +71,31 @@ describe('a finding with one call', () => {
       'Answers, interrupted: upload cut off by the kill, upload 200',
     ));
 });
+
+describe('an overlap with an error and wrong data', () => {
+  const calls = [1, 2].map((id) => ({ id, operation: 'visit' }));
+  function harmWith(steps: readonly object[], answer: object): string {
+    const trialOf = (kind: string, outcome: object) => ({ experiment: { prefix: [], calls, schedule: { kind } }, outcome });
+    const success = (id: number) => ({ id, ok: true, status: 200 });
+    const common = { call: '2', peer: 'sqlite', kind: 'write', collision: null, accesses: [{}], reads: [], writes: [] };
+    const outcome = {
+      hit: null,
+      steps: steps.map((step) => ({ ...common, ...step })),
+      answers: [success(1), { id: 2, ok: false, ...answer }],
+    };
+    const [trial, order] = [trialOf('together', outcome), trialOf('serial', { steps: [], answers: [success(1), success(2)] })];
+    return harmOf({ kind: 'effects', trial, order, difference: differenceOfLines([ann], [ann, ann]) } as unknown as Objection);
+  }
+
+  it.each([
+    [[{ errorCode: 'SQLITE_BUSY' }], 'visit gets status 500 after "database is locked"'],
+    [
+      [{ errorCode: '23505', collision: 'a duplicate key', writes: ['postgres tags'] }],
+      'visit gets status 500 after a duplicate key in tags',
+    ],
+    [[{ errorCode: '23503' }], 'visit gets status 500 after error 23503'],
+    [[], 'visit gets status 500 instead of 200'],
+  ])('begins with the error of %j', (steps, error) => {
+    expect(harmWith(steps, { status: 500 })).toBe(`${error}, and users gets 1 new row instead of 2, with email = "ann"`);
+  });
+});

@@ -11,14 +11,18 @@ import { discrepanciesOf } from './discrepancies.ts';
 
 /** A number with any other name, such as a counter of views, ranks like other wrong data. */
 const AMOUNT = /amount|balance|credit|price|cents|total|stock|quantity|points|quota|remaining|available|fund|paid/i;
+const LOG = /(^|_)(logs?|audits?|history|activity|activities)($|_)/i;
 
 const countSuccesses = ({ outcome }: Trial): number => outcome.answers.filter(({ ok }) => ok).length;
 
 const passesRefusal = ({ trial, order }: Objection): boolean => countSuccesses(trial) > countSuccesses(order);
 
+/** A whole row counts with all its fields, so that a payment that is booked twice is a wrong amount. */
 const hasWrongAmount = (difference: Difference): boolean =>
-  discrepanciesOf(difference).some(({ line, fields }) =>
-    fields.some(({ path, actual }) => isNumber(actual) && AMOUNT.test(path.slice(line.fact.scope.length))),
+  discrepanciesOf(difference).some(({ line: { fact, leaves }, fields }) =>
+    (fields.length > 0 ? fields.map(({ path }) => path) : [...leaves.keys()]).some(
+      (path) => AMOUNT.test(path.slice(fact.scope.length)) && isNumber(leaves.get(path)),
+    ),
   );
 
 /** The request has lost the race for a key, or would have been refused anyway. Deadlocks and locked databases need other fixes. */
@@ -44,8 +48,8 @@ export function impactOf(survey: Survey, conflict: Conflict): Impact {
   const damaged = [...objection.difference.extra, ...objection.difference.missing];
   if (damaged.some(({ fact }) => fact.kind === 'called') || hasWrongAmount(objection.difference)) return 'amount';
   if (needsEmptyTable(survey, conflict)) return 'empty-table';
+  if (passesRefusal(objection) && conflict.cycle?.opening.from.step.aggregate !== undefined) return 'amount';
   const ambient = survey.starts.recorded?.ambientEffects ?? [];
-  const isOfSessionOrCache = ({ fact }: Line): boolean => fact.expires || ambient.some(({ place }) => place === fact.place);
-  if (passesRefusal(objection)) return 'amount';
-  return damaged.length > 0 && damaged.every(isOfSessionOrCache) ? 'other' : 'data';
+  const isSideData = ({ fact }: Line): boolean => fact.expires || LOG.test(fact.place) || ambient.some(({ place }) => place === fact.place);
+  return damaged.length > 0 && damaged.every(isSideData) ? 'other' : 'data';
 }
