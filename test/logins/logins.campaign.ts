@@ -35,7 +35,7 @@ async function record(folder: string, client: string): Promise<string> {
 }
 
 async function expectRace(folder: string, options = '--quick --parallel 1'): Promise<void> {
-  const { out, err } = await commandIn(folder).lightcone(`check ./program.mjs --no-remedies ${options}`);
+  const { out, err } = await commandIn(folder).lightcone(`check ./program.mjs --no-remedies --verbose ${options}`);
   const text = (out + err).replace(/\s+/g, ' ');
   expect(text).toMatch(/FINDING 1 race:reserve\+reserve:seats.*comes from (a new|another) user/);
   expect(text).not.toMatch(/FINDING 2|no longer replays|`hosts` lacks/);

@@ -131,7 +131,7 @@ it('`setup`, `sql` and the comparison of contents work in a pnpm workspace whose
     },
   );
   const { code, out, err } = lightcone('pnpm', service, 'simulate ./visits.mjs --seeds 1');
-  expect([code, out], err).toEqual([0, expect.stringMatching(/^PASS [\s\S]*compared with serial runs/m)]);
+  expect([code, out], err).toEqual([0, expect.stringMatching(/^PASS [\s\S]*tried: \d+ of \d+ operation/m)]);
 });
 
 describe('the test that `init program` writes', () => {

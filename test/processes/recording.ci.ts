@@ -55,10 +55,10 @@ describe.skipIf(whyNoFence() !== null)('a recording', { timeout: 300_000 }, () =
       // The poll is stored only if its date has moved with the clock.
       const inAYear = new Date(Date.now() + 365 * 86_400_000).toISOString();
       writeFileSync(join(folder, 'schema.sql'), `${example('schema.sql')} ALTER TABLE polls ADD CHECK (closes > '${inAYear}');`);
-      const later = await started(`${next} --only ${name}`, A_YEAR_AHEAD).ended;
+      const later = await started(`${next} --only ${name} --verbose`, A_YEAR_AHEAD).ended;
       writeFileSync(join(folder, 'schema.sql'), example('schema.sql'));
-      for (const { code, out } of [later, await lightcone(`simulate ./lightcone/program.mjs --only ${name} --parallel 1`)]) {
-        expect(out.replace(/\s+/g, ' ')).toContain('First: the recorded requests before createVote2 (without createVote, logout).');
+      for (const { code, out } of [later, await lightcone(`simulate ./lightcone/program.mjs --only ${name} --parallel 1 --verbose`)]) {
+        expect(out.replace(/\s+/g, ' ')).toContain('Sent beforehand: the recording up to createVote2 (without createVote, logout).');
         expect(out).toMatch(/Answers, (overlapping|in both runs): createVote2 303, createVote 303/);
         expect(code).toBe(1);
       }

@@ -70,7 +70,7 @@ describe.skipIf(process.getuid?.() !== 0 || whyNoFence() !== null)('a search (ne
   it('keeps the findings from before the disk was full', async () => {
     const { child, folder, disk } = startCheck('', ['--junit', 'junit.xml']);
     child.stdout.on('data', (text) => {
-      if (String(text).includes('FINDING')) attempt(() => writeFileSync(join(disk, 'large'), Buffer.alloc(DISK_MB << 20)));
+      if (String(text).includes('found race:earn')) attempt(() => writeFileSync(join(disk, 'large'), Buffer.alloc(DISK_MB << 20)));
     });
     const { code, out, err } = await ended(child);
     expect({ code, text: (out + err).replace(/\s+/g, ' ') }).toEqual({ code: 5, text: expect.stringMatching(/race:earn.* is full/) });

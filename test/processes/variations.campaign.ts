@@ -262,7 +262,7 @@ const USES: { readonly [title: string]: OrdinaryUse } = {
     }`,
     client: "await send('/claim', {});",
     finding: 'race:claim+claim:claims',
-    details: /made rows/,
+    details: /To reach the limit quickly/,
   },
   'one claim for each user, which a pool guards in the fix': claimOnce(
     'CREATE TABLE pool (id int PRIMARY KEY, used bool); INSERT INTO pool SELECT generate_series(1, 40), false',

@@ -53,7 +53,7 @@ it.each([
 ] as const)('%s in a run that loops gives the report, and exit code 1', async (_, signals) => {
   const command = start('signal', `printAtOnce('looping'); ${LOOP}`, '--verbose');
   await new Promise((resolve) => command.child.stderr?.on('data', (text) => String(text).includes('looping') && resolve(null)));
-  await vi.waitUntil(() => command.out().includes(`--only ${NAME}`), { timeout: 100_000 });
+  await vi.waitUntil(() => command.out().includes(`found ${NAME}`), { timeout: 100_000 });
   for (const [index, signal] of signals.entries()) {
     if (index > 0) await sleep(1500);
     command.child.kill(signal);
@@ -62,7 +62,7 @@ it.each([
   expect([code, out.match(/^FINDING/gm)?.length, err]).toEqual([1, 1, expect.not.stringContaining('LC_STUCK')]);
   expect(out).toContain(HARM);
   expect(out).toContain('The requests, in the order in which they ran.');
-  expect(out).toContain(`Again: npx lightcone simulate ./signal.mjs --only ${NAME}`);
+  expect(out).toContain(`Check your fix: npx lightcone simulate ./signal.mjs --only ${NAME}`);
 });
 
 it('a run that is stuck leaves the finding in JSON and in each file, and the saved run repeats it', async () => {
@@ -76,7 +76,7 @@ it('a run that is stuck leaves the finding in JSON and in each file, and the sav
   expect([repeated.code, repeated.out]).toEqual([1, expect.stringContaining(HARM)]);
 });
 
-it('findings of the comparison and of a seed are explained once, while their part of the search goes on', async () => {
+it('findings of the comparison and of a seed get one line while the search goes on, and are explained once at its end', async () => {
   writeFileSync(
     join(folder, 'early.mjs'),
     `export default { entry: './service.mjs', nodes: 1, faults: [], compare: true, hosts: { 'https://rates.example': () => new Response() },
@@ -85,19 +85,17 @@ it('findings of the comparison and of a seed are explained once, while their par
   );
   const io = recordingIo();
   const code = await run(['simulate', join(folder, 'early.mjs'), '--keep-going', '--seeds', '1'], { ...io, progress: io.out });
-  const events = io.outText().match(/^(FINDING.*|Again|Seed 1; again|comparing|1 seed|VIOLATION| {2}\d\. \S+$)/gm) ?? [];
+  const events = io.outText().match(/^(found \S+|FINDING.*|comparing|1 seed|VIOLATION)/gm) ?? [];
   expect([code, ...events.filter((event, i) => event !== events[i - 1])]).toEqual([
     1,
-    'FINDING 1  check:always-wrong',
-    'Seed 1; again',
+    'found check:always-wrong',
     'comparing',
-    `FINDING 2  ${NAME}`,
-    'Again',
+    `found ${NAME}`,
     'comparing',
     '1 seed',
+    `FINDING 1  ${NAME}`,
+    'FINDING 2  check:always-wrong',
     'VIOLATION',
-    '  1. check:always-wrong',
-    `  2. ${NAME}`,
   ]);
 });
 

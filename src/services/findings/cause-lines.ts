@@ -61,8 +61,8 @@ function stepLines(finding: DescribedFinding, statements: readonly BlamedStateme
   return statements.flatMap((statement, i) => {
     const [place, text] = [placeOf(statement), textOf(statement)];
     const head = `${INDENT}${i + 1}. ${senders[i]?.padEnd(senderWidth)}  ${place === null ? '' : `${place}  `}`;
-    const atPlace = place === null ? [] : statements.slice(0, i).filter((other) => placeOf(other) === place);
-    const twin = atPlace.find((other) => textOf(other) === text);
+    const atPlace = statements.slice(0, i).filter((other) => placeOf(other) === place);
+    const twin = atPlace.find((other) => textOf(other) === text && other.operation === statement.operation);
     if (twin !== undefined) return `${head}the same statement as step ${statements.indexOf(twin) + 1}`;
     const code = atPlace.length === 0 ? (statement.source?.code?.replace(/ {2,}/g, ' ') ?? null) : null;
     if (code === null && head.length + text.length <= width) return head + text;

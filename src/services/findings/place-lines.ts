@@ -15,7 +15,7 @@ export function describePlace({ kind, operations, request, statement, source }: 
 }
 
 export function describeState({ state, finding, review, obstacle }: Place): string {
-  if (obstacle !== undefined) return `not reached, because ${obstacle.reason}: ${obstacle.action}`;
+  if (obstacle !== undefined) return `not reached, because ${obstacle.reason}. To reach it, ${obstacle.action}`;
   if (review !== undefined) return `tried, but see ${review} under "To review"`;
   return state === 'race' ? `has the race ${finding}` : 'tried without a race';
 }

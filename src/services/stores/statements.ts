@@ -6,7 +6,7 @@ import { excerptOfSql } from './sql/excerpt.ts';
 import { outlineOf, shapeOfSql } from './sql/outline.ts';
 import { sqlOf, tokensOf } from './sql/text.ts';
 
-const LONGEST_EXCERPT = 110;
+const LONGEST_EXCERPT = 113;
 
 /** One query may hold several statements. */
 const statementsOf = (step: ServiceStep): readonly string[] => statementsOfSql(sqlOf(step)[0]);

@@ -126,7 +126,9 @@ describe('the list of places', () => {
   it('is summarized in the terminal, with the reason and the first places that were not reached', () => {
     const out = words(report({ places }).out);
     expect(out).toContain('9 places where another request can come in between: 1 with a race, 1 tried without a race, 7 not reached');
-    expect(out).toContain('because it needs a second user: record a second account - invite (POST /pay): the read at teams.py:0');
+    expect(out).toContain(
+      'because it needs a second user. To reach it, record a second account - invite (POST /pay): the read at teams.py:0',
+    );
     expect(out).toContain('teams.py:4 - and 2 more');
     expect(out).not.toContain('rename');
   });

@@ -8,11 +8,15 @@ const excerpt = (sql: string, columns: string[]): string => excerptOfSql(tokensO
 const assignments = others.map((name) => `"${name}" = coalesce(a, 'x, y')`).join(', ');
 
 it.each([
-  [`UPDATE "cards" SET ${assignments}, "Balance" = $1, z = 1 WHERE id = 1`, 'UPDATE cards SET ..., Balance = 60, ... WHERE id = 1'],
+  [`UPDATE "cards" SET ${assignments}, "Balance" = $1, z = 1 WHERE id = 1`, 'UPDATE cards SET Balance = 60, ... WHERE id = 1'],
   [`UPDATE cards SET cards.balance = 5, ${assignments} WHERE id = 1`, 'UPDATE cards SET balance = 5, ... WHERE id = 1'],
   [
     `INSERT INTO cards (${others}, balance) VALUES (${others.map(() => 'f(1, 2)')}, $1) RETURNING id`,
-    'INSERT INTO cards (..., balance) VALUES (..., 60) RETURNING id',
+    'INSERT INTO cards (balance, ...) VALUES (60, ...) RETURNING id',
+  ],
+  [
+    `SELECT id, name, workspace, owner, kind, balance FROM cards WHERE ${'id = 1 AND '.repeat(4)}a = 2`,
+    `SELECT ... FROM cards WHERE ${'id = 1 AND '.repeat(4)}a = 2`,
   ],
   ['UPDATE cards SET a = 1, balance = 2 WHERE id = 1', 'UPDATE cards SET a = 1, balance = 2 WHERE id = 1'],
 ])('keeps the column that conflicts: %s', (sql, expected) => {

@@ -1,4 +1,5 @@
 /** Shortens a long statement around the columns on which two requests conflict. ORMs name every column of a row. */
+import { oneLine } from '../../wire/index.ts';
 import { isSign, isWord, statementInWords, type Token } from './text.ts';
 
 const sign = (value: string, afterSpace: boolean): Token => ({ kind: 'sign', value, shown: value, afterSpace });
@@ -23,21 +24,32 @@ function listAt(tokens: readonly Token[], start: number): List {
   return { items, end };
 }
 
-/** Replaces each run of items that are not kept with an ellipsis. */
-const keepItems = ({ items }: List, isKept: readonly boolean[]): readonly Token[] =>
-  items.flatMap((item, i) => {
-    if (!isKept[i] && isKept[i - 1] === false) return [];
-    return [...(i === 0 ? [] : [sign(',', false)]), ...(isKept[i] ? item : [sign('...', item[0]?.afterSpace ?? false)])];
-  });
+/** The items that are kept, and one ellipsis for the others. */
+function keepItems({ items }: List, isKept: readonly boolean[]): readonly Token[] {
+  const kept = [...items.filter((_, i) => isKept[i]), ...(isKept.includes(false) ? [[sign('...', true)]] : [])];
+  return kept.flatMap(([first = sign('', false), ...rest], i) => [
+    ...(i === 0 ? [] : [sign(',', false)]),
+    { ...first, afterSpace: i > 0 || items[0]?.[0]?.afterSpace === true },
+    ...rest,
+  ]);
+}
 
+/** A query loses its list of columns, unless it computes a value. */
+function withoutColumns(tokens: readonly Token[]): readonly Token[] {
+  const { end } = listAt(tokens, 1);
+  const isPlain = end > 2 && isWord(tokens[end], 'from') && !tokens.slice(1, end).some((token) => isSign(token, '('));
+  return isPlain ? [...tokens.slice(0, 1), sign('...', true), ...tokens.slice(end)] : tokens;
+}
+
+/** Keeps the first column if the statement has none of `columns`. */
 function withOnlyColumns(tokens: readonly Token[], columns: readonly string[]): readonly Token[] {
   const isUpdate = isWord(tokens[0], 'update');
   const start = tokens.findIndex((token) => (isUpdate ? isWord(token, 'set') : isSign(token, '('))) + 1;
   if (start === 0 || !(isUpdate || isWord(tokens[0], 'insert'))) return tokens;
   const names = listAt(tokens, start);
   const nameOf = (item: readonly Token[]): Token | undefined => item.find((_, i) => i === item.length - 1 || isSign(item[i + 1], '='));
-  const isKept = names.items.map((item) => columns.includes(nameOf(item)?.value.toLowerCase() ?? ''));
-  if (!isKept.includes(true)) return tokens;
+  const isNamed = names.items.map((item) => columns.includes(nameOf(item)?.value.toLowerCase() ?? ''));
+  const isKept = isNamed.includes(true) ? isNamed : isNamed.map((_, i) => i === 0);
   const head = [...tokens.slice(0, start), ...keepItems(names, isKept)];
   if (isUpdate) return [...head, ...tokens.slice(names.end)];
   const values = listAt(tokens, names.end + 3);
@@ -49,6 +61,10 @@ function withOnlyColumns(tokens: readonly Token[], columns: readonly string[]): 
 
 /** `columns` are in lower case. */
 export function excerptOfSql(tokens: readonly Token[], columns: readonly string[], most: number): string {
-  const fits = statementInWords(tokens, Number.POSITIVE_INFINITY).length <= most;
-  return statementInWords(fits ? tokens : withOnlyColumns(tokens, columns), most);
+  const whole = statementInWords(tokens, Number.POSITIVE_INFINITY);
+  if (whole.length <= most) return whole;
+  if (isWord(tokens[0], 'select')) return statementInWords(withoutColumns(tokens), most);
+  // What a statement writes matters more than the end of its WHERE clause.
+  const shortened = withOnlyColumns(tokens, columns);
+  return shortened === tokens ? statementInWords(tokens, most) : oneLine(statementInWords(shortened, Number.POSITIVE_INFINITY), most);
 }

@@ -21,6 +21,14 @@ function callsInWords({ experiment }: Trial, answers: readonly Answer[]): string
   return names.length > 1 && new Set(names).size === 1 ? `${names.length} calls of ${names[0]}` : names.join(' and ') || 'no call';
 }
 
+export const collisionWith = ({ outcome }: Trial, code: string): ServiceStep['collision'] =>
+  outcome.steps.find(({ errorCode }) => errorCode === code)?.collision ?? null;
+
+function errorInWords(trial: Trial, code: string): string {
+  const collision = collisionWith(trial, code);
+  return collision === null ? `error ${code}` : `${collision} (error ${code})`;
+}
+
 function harmOfFailure({ trial, order }: Objection, failure: CallFailure): string {
   const { experiment, outcome } = trial;
   const failed = outcome.answers.filter(({ ok }) => !ok);
@@ -29,7 +37,7 @@ function harmOfFailure({ trial, order }: Objection, failure: CallFailure): strin
   if (failure.kind === 'all')
     return `${callsInWords(trial, failed)} ${failed.length === 1 ? 'fails' : failed.length === 2 ? 'both fail' : 'all fail'}`;
   if (failure.kind === 'a locked database' || failure.kind === 'a failed statement') {
-    const error = failure.kind === 'a failed statement' ? `error ${failure.errorCode}` : '"database is locked"';
+    const error = failure.kind === 'a failed statement' ? errorInWords(trial, failure.errorCode) : '"database is locked"';
     const victim = failed.find(({ status }) => status === 500) ?? failed.find(({ id, status }) => answerOf(order, id)?.status !== status);
     return victim === undefined ? `a statement fails with ${error}, but no response status shows it` : `${describe(victim)} after ${error}`;
   }

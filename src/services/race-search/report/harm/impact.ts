@@ -8,6 +8,7 @@ import type { Impact } from '../../judge/finding.ts';
 import type { CallFailure, Objection } from '../../judge/judge.ts';
 import type { Survey } from '../../survey/survey.ts';
 import { discrepanciesOf } from './discrepancies.ts';
+import { collisionWith } from './harm.ts';
 
 /** A number with any other name, such as a counter of views, ranks like other wrong data. */
 const AMOUNT = /amount|balance|credit|price|cents|total|stock|quantity|points|quota|remaining|available|fund|paid/i;
@@ -26,7 +27,8 @@ const hasWrongAmount = (difference: Difference): boolean =>
   );
 
 /** The request has lost the race for a key, or would have been refused anyway. Deadlocks and locked databases need other fixes. */
-function isErrorOfLoser({ order }: Objection, failure: CallFailure): boolean {
+function isErrorOfLoser({ trial, order }: Objection, failure: CallFailure): boolean {
+  if (failure.kind === 'a failed statement') return collisionWith(trial, failure.errorCode) === 'a duplicate key';
   return failure.kind === 'a duplicate key' || (failure.kind === 'server-error' && answerOf(order, failure.id)?.ok === false);
 }
 

@@ -44,7 +44,7 @@ describe('overlapping requests', () => {
       [
         'race:buy+buy:sales',
         'one after the other: 1 row added to sales; overlapping: 2, and 2 calls succeed instead of 1',
-        'First: buy (2 times).',
+        'Sent beforehand: buy (2 times).',
       ],
     ]);
     expect(findings[0]?.cause?.statements.at(-1)).toMatchObject({
@@ -96,7 +96,7 @@ describe('a kill between two writes', () => {
 
 it('a comparison that is stopped says what is left', async () => {
   const { left } = await compare(SELLS_SAFELY, {}, { onProgress: ({ pairs }) => pairs.total === 0 });
-  expect(left).toEqual(['1 of 1 pair', '1 of 1 triple']);
+  expect(left).toEqual(['1 of 1 pair', '1 of 1 three-request case']);
 });
 
 it('too many operations and an unknown name are refused before any run', async () => {

@@ -52,5 +52,5 @@ it('wrong amounts and passed limits come first, and races on an empty table and 
     'server-error POST /v1/signup',
   ]);
   const payment = list.sorted.find(({ name }) => name.includes('pay')) as Finding;
-  expect(causeLines(payment, 120).join('\n')).toContain('UPDATE cards SET ..., balance = 90 WHERE id = 1');
+  expect(causeLines(payment, 120).join('\n')).toContain('UPDATE cards SET balance = 90, ... WHERE id = 1');
 });
