@@ -8,31 +8,37 @@ const FAILED_LINES = 2;
 export const sortRemedies = (remedies: readonly Remedy[]): readonly Remedy[] =>
   remedies.toSorted((a, b) => ORDER.indexOf(a.status) - ORDER.indexOf(b.status));
 
-/** Those that work come first. One that is still `pending` counts as not tried. Code and queries are never wrapped. */
+const nameOf = ({ kind }: Remedy): string => kind.replaceAll('-', ' ');
+
+/** The advice, and then the statements that the advice does not quote already. Statements are never wrapped. */
+function adviceLines({ status, advice, inFramework, followUp, code }: Remedy, width: number, indent: string): readonly string[] {
+  const text = [advice, inFramework, followUp].filter((sentence) => sentence !== undefined).join(' ');
+  return [
+    ...wrap(indent, `Remedy (${status === 'works' ? 'tried, works' : 'not tried'}): ${text}`, `${indent}  `, width),
+    ...code.filter((line) => !advice.includes(line)).map((line) => `${indent}    ${line}`),
+  ];
+}
+
+/** Those that work come first. One that is still `pending` counts as not tried. */
 export function remedyLines(remedies: readonly Remedy[], width: number, indent = ''): readonly string[] {
   const inner = `${indent}  `;
   const paragraph = (text: string): readonly string[] => (text === '' ? [] : wrap(inner, text, inner, width));
-  const verbatim = (line: string): string => `${inner}  ${line}`;
-  return sortRemedies(remedies).flatMap(({ kind, status, advice, code, result, query }) => {
+  return sortRemedies(remedies).flatMap((remedy) => {
+    const { status, result, query } = remedy;
     if (status === 'fails')
-      return firstLines(wrap(indent, `Not recommended (${kind.replaceAll('-', ' ')}): ${result}`, inner, width), FAILED_LINES, width);
+      return firstLines(wrap(indent, `Not recommended for this race (${nameOf(remedy)}): ${result}`, inner, width), FAILED_LINES, width);
     return [
-      ...wrap(indent, `Remedy (${status === 'works' ? 'tried, works' : 'not tried'}): ${advice}`, inner, width),
-      ...code.map(verbatim),
+      ...adviceLines(remedy, width, indent),
       ...paragraph(result),
-      ...(query === undefined ? [] : [...paragraph('To find the rows that already break it:'), verbatim(query)]),
+      ...(query === undefined ? [] : [...paragraph('To find the rows that already break it:'), `${inner}  ${query}`]),
     ];
   });
 }
 
-/** The best remedy, for the short report. Empty if every remedy failed. */
+/** The best remedy, for the short report. Empty if the finding has no remedy. */
 export function bestRemedyLines(remedies: readonly Remedy[], width: number, indent = ''): readonly string[] {
   const [best] = sortRemedies(remedies);
-  if (best === undefined || best.status === 'fails') return [];
-  const { status, advice, inFramework, followUp, code } = best;
-  const text = [advice, inFramework, followUp].filter((sentence) => sentence !== undefined).join(' ');
-  return [
-    ...wrap(indent, `Remedy (${status === 'works' ? 'tried, works' : 'not tried'}): ${text}`, `${indent}  `, width),
-    ...(inFramework === undefined ? code.map((line) => `${indent}    ${line}`) : []),
-  ];
+  if (best === undefined) return [];
+  if (best.status !== 'fails') return adviceLines(best, width, indent);
+  return wrap(indent, 'No tried remedy works (see --verbose). Change the code so that these steps cannot overlap.', `${indent}  `, width);
 }

@@ -1,5 +1,6 @@
 /** The database-specific code, with one folder for each kind of database. */
 
+export { describeCall, frameworkOf, type Means } from './frameworks/detection.ts';
 export { queryMongodb } from './mongodb/changes/ask.ts';
 export { openMongodbStore } from './mongodb/changes/contents.ts';
 export { MongodbLogin, rewriteHello } from './mongodb/login.ts';

@@ -2,6 +2,7 @@
 import type { JsonObject } from '../database-changes/index.ts';
 import type { ServiceStep } from '../steps/index.ts';
 import type { ColumnWrite, Condition, SqlName } from '../wire/index.ts';
+import type { Calls } from './frameworks/table.ts';
 
 export type SqlServer = 'postgres' | 'mysql';
 
@@ -53,8 +54,8 @@ export interface ServerLocks {
   beginSnapshot(first: ServiceStep, areInOneTransaction: boolean): readonly string[] | null;
 }
 
-/** A remedy that needs a change of the service's logic. */
-export type Suggestion = readonly [kind: string, advice: string];
+/** A remedy that needs a change of the service's logic. `call` is the cell of a framework that carries it out. */
+export type Suggestion = readonly [kind: string, advice: string, call?: keyof Calls];
 
 /** The two blamed steps of a race. `earlier` and `later` name them in a sentence. */
 export interface BlamedPair {
@@ -76,12 +77,14 @@ export interface StoreRemedies {
   /** Phrases for the blank values, besides the empty string, that a unique index allows only once. */
   readonly indexedBlanks?: readonly string[];
   readonly storesBooleansAsNumbers?: true;
+  /** The error of each statement that follows a failed statement in its transaction. Absent if the transaction can go on. */
+  readonly abortedTransactionCode?: string;
   /** Null if the store has no index for that rule. */
   uniqueIndex?(rule: UniqueRule): SchemaChange | null;
   forbidNegative?(place: string, table: SqlName, column: SqlName): SchemaChange;
   readonly locks?: ServerLocks;
   /** How a transaction takes the write lock of an embedded database. Null if that would not help the statement that was `lockedOut`. */
-  writeLock?(first: ServiceStep, lockedOut: ServiceStep | undefined): { readonly advice: string; readonly code: readonly string[] } | null;
+  writeLock?(first: ServiceStep, lockedOut: ServiceStep | undefined): { readonly statement: string; readonly followUp?: string } | null;
   /** Replaces the advice to take a lock, in a store without locks. Used if both steps went to this store. */
   replaceLock?(pair: BlamedPair): Suggestion;
   /** Advice for two reads that must be consistent. Used if both reads went to this store. */

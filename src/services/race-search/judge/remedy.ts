@@ -1,6 +1,7 @@
 /** What a finding says about its cause and its fix. All of it is plain data, with the service's own tables, columns and lines. */
 import type { Patch } from '../../experiments/index.ts';
 import type { ServiceStep, SourceLine } from '../../steps/index.ts';
+import type { Means } from '../../stores/index.ts';
 
 /** One of the statements or outside calls that conflict. */
 export interface BlamedStatement {
@@ -46,8 +47,10 @@ export interface Remedy {
 }
 
 /** A remedy that can be tried. */
-export interface Candidate extends Pick<Remedy, 'kind' | 'advice' | 'code' | 'query'> {
+export interface Candidate extends Pick<Remedy, 'kind' | 'advice' | 'followUp' | 'code' | 'query'> {
   readonly patch: Patch;
+  /** Absent if no framework has a call for it. */
+  readonly means?: Means;
   /** A sentence about what no trial can show. It follows the result if the remedy works. */
   readonly caveat?: string | undefined;
 }

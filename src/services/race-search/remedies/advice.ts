@@ -1,16 +1,24 @@
 /** The cause and the remedies of one finding, and how far their trials have come. */
-import { outlineOfStep } from '../../stores/index.ts';
+import { isDeepStrictEqual } from 'node:util';
+import { describeCall, frameworkOf, type Means, outlineOfStep } from '../../stores/index.ts';
 import { causeOf } from '../causes/cause-words.ts';
 import type { Conflict } from '../causes/conflicts.ts';
 import type { Diagnosis } from '../causes/diagnosis.ts';
 import type { Trial } from '../effects/effects.ts';
+import { labelOfExperiment } from '../judge/finding.ts';
 import type { Objection } from '../judge/judge.ts';
 import type { Candidate, Cause, Remedy } from '../judge/remedy.ts';
+import { isRead } from '../terms/statements.ts';
 import { lockRemedies } from './lock-remedies.ts';
 import { checkConstraint, uniqueIndex } from './schema-remedies.ts';
 import { suggestionFor } from './suggestions.ts';
 
-export type TrialResult = Pick<Remedy, 'status' | 'result'>;
+export interface TrialResult extends Pick<Remedy, 'status' | 'result' | 'followUp'> {
+  /** The remedy has broken something, and not only left the race. */
+  readonly isHarmful?: boolean;
+}
+
+type Tried = TrialResult & { readonly candidate: Candidate };
 
 export const PENDING: TrialResult = { status: 'pending', result: 'Run the command with --only to try it.' };
 const NEEDS_CODE: TrialResult = { status: 'not-tried', result: 'It needs a change of the code.' };
@@ -36,6 +44,23 @@ function asUpsertRace(diagnosis: Diagnosis): Diagnosis | undefined {
     .find((each) => uniqueIndex(each) !== null);
 }
 
+/** Equal for remedies that a reader would take for the same: they lock the same read, or add the same statement at the same place. */
+function identityOf({ kind, patch, code }: Candidate): string {
+  if (patch.kind !== 'statements' || kind === 'advisory-lock') return code.join();
+  return patch.lockedReads[0] ?? [kind, patch.sections[0]?.first].join();
+}
+
+/** Writes "line 12" for a place in the file that the text has named last. */
+function withoutRepeatedFiles(text: string, { party, other }: Diagnosis): string {
+  let previous = '';
+  return text.replace(/(\S+):(\d+)\b/g, (place, file: string, line: string) => {
+    if (![...party.path, ...other.path].some((step) => step.line?.file === file)) return place;
+    const isRepeated = file === previous;
+    previous = file;
+    return isRepeated ? `line ${line}` : place;
+  });
+}
+
 export class Advice {
   readonly conflict: Conflict;
   readonly diagnosis: Diagnosis;
@@ -44,9 +69,12 @@ export class Advice {
   readonly solos: readonly Trial[];
   /** What the same cause gives with other operations, by their label. */
   readonly related = new Map<string, Objection>();
+  /** The advice of all findings, once their trials have begun. */
+  peers: readonly Advice[] = [];
+  readonly #framework: ReturnType<typeof frameworkOf>;
   readonly #suggestion: Remedy;
   readonly #untried: Candidate[][];
-  readonly #tried: Remedy[] = [];
+  readonly #tried: Tried[] = [];
 
   constructor(conflict: Conflict, diagnosis: Diagnosis, solos: readonly Trial[]) {
     this.conflict = conflict;
@@ -54,8 +82,11 @@ export class Advice {
     this.diagnosis = asUpsertRace(diagnosis) ?? diagnosis;
     this.cause = causeOf(this.diagnosis);
     this.#untried = candidatesOf(this.diagnosis);
-    const [kind, advice] = suggestionFor(this.diagnosis, conflict.damage);
-    this.#suggestion = { kind, advice, code: [], ...NEEDS_CODE };
+    const { first, harmful, party } = this.diagnosis;
+    this.#framework = frameworkOf(first && isRead(first) ? [first] : party.path.filter(({ peer }) => peer === harmful?.peer));
+    const [kind, advice, call] = suggestionFor(this.diagnosis, conflict.damage);
+    const isInOneStore = first === undefined || first.peer === harmful?.peer;
+    this.#suggestion = { kind, ...this.#textOf(advice, call && isInOneStore ? { call } : undefined), code: [], ...NEEDS_CODE };
   }
 
   /** Undefined if no trial is left. */
@@ -66,23 +97,60 @@ export class Advice {
   /** Takes the result for `next`. */
   note(result: TrialResult): void {
     const candidates = this.#untried.find(({ length }) => length > 0) as Candidate[];
-    this.#tried.push(remedyOf(candidates.shift() as Candidate, result));
+    this.#tried.push({ ...result, candidate: candidates.shift() as Candidate });
     if (result.status === 'works') candidates.length = 0;
   }
 
   get remedies(): readonly Remedy[] {
-    const all = [...this.#tried, ...(this.next === undefined ? [] : [remedyOf(this.next, PENDING)])];
+    const pending = this.next === undefined ? [] : [{ ...PENDING, candidate: this.next }];
+    const all = [...this.#tried.flatMap((tried) => this.#reconcile(tried)), ...pending].map((tried) => this.#remedyOf(tried));
     const working = all.filter(({ status }) => status === 'works');
     const failed = all.filter(({ status }) => status === 'fails');
-    if (working.length === 0) return [...all.filter((each) => !failed.includes(each)).slice(0, 1), this.#suggestion, ...failed];
+    const isRefuted = this.#suggestion.kind === 'immediate-transaction' && failed.some(({ kind }) => kind === this.#suggestion.kind);
+    if (working.length === 0)
+      return [...all.filter((each) => !failed.includes(each)).slice(0, 1), ...(isRefuted ? [] : [this.#suggestion]), ...failed];
     // A better UPDATE or INSERT needs no lock, so it is worth knowing beside a lock that works.
     const suggests = working.length === 1 && ['conditional-update', 'upsert'].includes(this.#suggestion.kind);
     return [...working, ...(suggests ? [this.#suggestion] : []), ...failed];
   }
-}
 
-const remedyOf = ({ patch: _, caveat, ...text }: Candidate, { status, result }: TrialResult): Remedy => ({
-  ...text,
-  status,
-  result: status === 'works' && caveat !== undefined ? `${result} ${caveat}` : result,
-});
+  /**
+   * One report must not both recommend a remedy and warn against it. If the very same change has done harm in the trial of another
+   * finding, it fails here too. Any other failure of a remedy that works elsewhere is told only beside the working remedy.
+   */
+  #reconcile(tried: Tried): readonly Tried[] {
+    const twinsOf = ({ candidate }: Tried, status: Remedy['status']) =>
+      this.peers.flatMap((peer) =>
+        peer.#tried
+          .filter((each) => each.status === status && identityOf(each.candidate) === identityOf(candidate))
+          .map((each) => ({ ...each, label: labelOfExperiment(peer.conflict.objection.trial.experiment) })),
+      );
+    const harmOf = (working: Tried) =>
+      twinsOf(working, 'fails').find(
+        ({ isHarmful, candidate }) => isHarmful && isDeepStrictEqual(candidate.patch, working.candidate.patch),
+      );
+    if (tried.status === 'fails') return twinsOf(tried, 'works').every(harmOf) ? [tried] : [];
+    if (tried.status !== 'works') return [tried];
+    const notes = twinsOf(tried, 'fails').map(({ label, result }) => ` It is no remedy for another race of ${label}. ${result}`);
+    const harm = harmOf(tried);
+    return harm ? this.#reconcile(harm) : [{ ...tried, result: tried.result + notes.join('') }];
+  }
+
+  #textOf(advice: string, means: Means | undefined): Pick<Remedy, 'advice' | 'inFramework'> {
+    const inFramework = this.#framework && means && describeCall(this.#framework, means);
+    return { advice: withoutRepeatedFiles(advice, this.diagnosis), ...(inFramework !== undefined && { inFramework }) };
+  }
+
+  #remedyOf({ candidate, status, result, followUp: seen }: Tried): Remedy {
+    const { patch: _, caveat, means, followUp: usual, ...text } = candidate;
+    // The trial of an isolation level shows whether the service retries already.
+    const followUp = seen ?? (status === 'works' && text.kind === 'serializable' ? undefined : usual);
+    return {
+      ...text,
+      ...this.#textOf(text.advice, means),
+      ...(followUp !== undefined && { followUp }),
+      status,
+      result: status === 'works' && caveat !== undefined ? `${result} ${caveat}` : result,
+    };
+  }
+}

@@ -1,12 +1,13 @@
 /** The remedies that add to the service's statements: row locks, transactions, isolation levels and advisory locks. */
 
-import { intersects, isInsert } from '../../dependencies/index.ts';
+import { beginsWithLock, intersects, isInsert } from '../../dependencies/index.ts';
 import { type Section, writeLockPatch } from '../../experiments/index.ts';
 import type { ServiceStep } from '../../steps/index.ts';
 import {
   embeddedRunOf,
   endsWithMainStatement,
   hasInnerControl,
+  type Means,
   objectName,
   outlineOfStep,
   remediesOf,
@@ -77,39 +78,36 @@ function fromStartOfTransaction(span: Span): Span {
 const lacksTransaction = ({ path, from, to }: Span): boolean => !inOneTransaction(path, from, to);
 
 /** Says which use is meant if the same line sends the statement several times. */
-function mentionUse(use: string, { path }: Span, step: ServiceStep, previous?: ServiceStep): string {
+function mentionUse(use: string, { path }: Span, step: ServiceStep): string {
   const isRepeated = usesOf(path, step).some((each) => each !== step && mention(each) === mention(step));
-  return (isRepeated ? `${use} use of ` : '') + mentionIn(path, step, previous);
+  return (isRepeated ? `${use} use of ` : '') + mentionIn(path, step);
 }
 
 function extentOf(span: Span): string {
   const { operation, path, from, to } = span;
   const start = mentionIn(path, from);
-  if (from !== to && start === mentionIn(path, to)) return `all uses of ${start} by one ${operation}`;
-  const range = `everything from ${mentionUse('the first', span, from)} to ${mentionUse('the last', span, to, from)}`;
-  return (from === to ? start : range) + (from.line ? '' : ` in ${operation}`);
+  if (from !== to && start === mentionIn(path, to)) return `around all uses of ${start} by one ${operation}`;
+  const range = `from ${mentionUse('the first', span, from)} to ${mentionUse('the last', span, to)}`;
+  return (from === to ? `around ${start}` : range) + (from.line ? '' : ` in ${operation}`);
 }
 
+/** Empty if each span has its transaction already. */
 function transactionAdvice(spans: readonly Span[]): string {
-  const [first, second] = new Set(spans.filter(lacksTransaction).map(extentOf));
-  const isNested = spans.some((span) => lacksTransaction(span) && sectionOf(span, [], []).hasInnerCommit);
-  const isExtended = spans.some((span) => lacksTransaction(span) && span.from.isInTransaction);
-  const nesting = isExtended
-    ? 'Do not commit or roll back in between. '
-    : isNested
-      ? 'Turn the transactions within it into savepoints. '
-      : '';
-  return first === undefined
-    ? ''
-    : `Run ${first} in one transaction, on one connection${second ? `, and likewise ${second}` : ''}. ${nesting}`;
+  const lacking = spans.filter(lacksTransaction);
+  const [first, second] = new Set(lacking.map(extentOf));
+  const isNested = lacking.some((span) => sectionOf(span, [], []).hasInnerCommit);
+  const isExtended = lacking.some(({ from }) => from.isInTransaction);
+  const nesting = isExtended ? ', with no commit or rollback in between' : isNested ? ', with savepoints for those within it' : '';
+  return first === undefined ? '' : `Use one transaction ${first}${second ? `, and likewise ${second}` : ''}${nesting}.`;
 }
 
-/** For a sentence that follows `transactionAdvice`. */
+const sentences = (...texts: readonly string[]): string => texts.filter(Boolean).join(' ');
+const meansOf = (call: Means['call'], spans: readonly Span[]): Means => ({ call, opensTransaction: spans.some(lacksTransaction) });
+
 function mentionAll(use: string, steps: readonly ServiceStep[], spans: readonly Span[]): string {
-  const previous = spans.length === 1 ? spans.find(lacksTransaction)?.to : undefined;
   const texts = steps.map((step) => {
     const span = spans.find(({ path }) => path.includes(step)) as Span;
-    return mentionUse(use, span, step, previous) + (step.line === undefined && spans.length > 1 ? ` in ${span.operation}` : '');
+    return mentionUse(use, span, step) + (step.line === undefined && spans.length > 1 ? ` in ${span.operation}` : '');
   });
   return listOf(texts);
 }
@@ -131,17 +129,18 @@ const canLockRows = (step: ServiceStep): boolean =>
 const hasLock = ({ kind, accesses }: ServiceStep): boolean => kind === 'lock' || accesses.some(({ action }) => action === 'lock');
 
 /** Each span begins with the read that takes the lock. */
-function lockFirstReads(locks: ServerLocks, kind: string, spans: readonly Span[], purpose: string): Candidate | null {
+function lockFirstReads(locks: ServerLocks, kind: string, spans: readonly Span[], noun: string): Candidate | null {
   const reads = spans.flatMap(({ path }) => spans.flatMap(({ from }) => usesOf(path, from))).filter((step) => !hasLock(step));
   const sections = spans.filter(lacksTransaction).map((span) => sectionOf(span, ['BEGIN'], ['COMMIT']));
   if (reads.length + sections.length === 0) return null;
-  const lock =
-    reads.length === 0
-      ? 'Outside a transaction, FOR UPDATE keeps no lock.'
-      : `Add FOR UPDATE to ${mentionAll('each', reads, spans)}${purpose}.`;
+  const readers = mentionAll('each', reads, spans).replace(/(?<=^|and )the SELECT at /g, '');
+  const rows = reads.some(({ rowCount = 0 }) => rowCount > 1) ? `${noun}s` : noun;
+  const lock = `Lock the ${rows} that ${readers} ${readers.includes(' and ') ? 'read' : 'reads'} (FOR UPDATE).`;
+  const advice = sentences(reads.length === 0 ? 'Outside a transaction, FOR UPDATE keeps no lock.' : lock, transactionAdvice(spans));
   // Without a line, the statement itself shows which read is meant.
   const code = reads.flatMap((step) => (step.line === undefined && withRowLock(step)) || []);
-  return candidateOf(locks, { kind, advice: transactionAdvice(spans) + lock, code: code.slice(0, 1) }, sections, reads);
+  const means = meansOf(reads.length === 0 ? 'transaction' : 'lock', spans);
+  return candidateOf(locks, { kind, advice, means, code: code.slice(0, 1) }, sections, reads);
 }
 
 /** A call that only writes the row waits for the lock anyway. */
@@ -151,7 +150,7 @@ function rowLock(locks: ServerLocks, spans: readonly Span[], { rival }: Diagnosi
   const readers = spans
     .map((span) => (canLockRows(span.from) ? span : beginningAt(span, own.from)))
     .filter(({ from }) => canLockRows(from));
-  return lockFirstReads(locks, 'row-lock', readers, '');
+  return lockFirstReads(locks, 'row-lock', readers, 'row');
 }
 
 /** A plain read may use the snapshot of the transaction's first plain read, even after a lock. */
@@ -161,9 +160,9 @@ function readCommitted(locks: ServerLocks, spans: readonly Span[]): Candidate | 
   if (!locks.readCommitted || own.from.kind !== 'read' || !earlier.some(({ kind }) => kind === 'lock')) return null;
   const code = [locks.readCommitted];
   const operations = listOf(spans.map(({ operation }) => operation));
-  const advice = `The snapshot of ${mentionIn(own.path, own.from)} is older than the lock before it. Send this just before each transaction of ${operations} begins:`;
+  const advice = `The snapshot of ${mentionIn(own.path, own.from)} is older than the lock before it. Set READ COMMITTED just before each transaction of ${operations} begins.`;
   const sections = ['BEGIN', 'START TRANSACTION'].map((begin) => ({ ...sectionOf(own, code, []), first: shapeOfSql(begin) }));
-  return candidateOf(locks, { kind: 'read-committed', advice, code }, sections);
+  return candidateOf(locks, { kind: 'read-committed', advice, code, means: { call: { level: 'read committed' } } }, sections);
 }
 
 /** A row that does not exist cannot be locked, but the row that it would belong to can: an event in the place of its tickets. */
@@ -179,18 +178,20 @@ function parentLock(locks: ServerLocks, spans: readonly Span[]): Candidate | nul
   const [parent] = parents;
   if (parent === undefined || !parents.every((each) => each !== undefined && intersects(each.reads, parent.reads))) return null;
   const widened = spans.map((span, i) => beginningAt(span, parents[i] as ServiceStep));
-  return lockFirstReads(locks, 'parent-lock', widened, `, so that requests for the same row of ${subjectOf(parent)} take turns`);
+  return lockFirstReads(locks, 'parent-lock', widened, `${subjectOf(parent)} row`);
 }
+
+export const retryAfter = (error: string): string => `Retry the whole transaction after ${error}.`;
 
 function serializable(locks: ServerLocks, spans: readonly Span[]): Candidate | null {
   if (!locks.serializable || spans.some(lacksTransaction)) return null;
-  const [code, starts] = [[locks.serializable.statement], spans.map(fromStartOfTransaction)];
-  const advice = `Make the transaction serializable, with this statement before ${listOf(starts.map(({ path, from }) => mentionIn(path, from)))}:`;
-  return candidateOf(
-    locks,
-    { kind: 'serializable', advice, code },
-    starts.map((span) => sectionOf(span, code, [])),
-  );
+  const { statement, errorCode } = locks.serializable;
+  const starts = spans.filter(({ path }) => !path.some((step) => setsIsolationAs(step, statement))).map(fromStartOfTransaction);
+  const advice = `Make the transaction serializable before ${listOf(starts.map(({ path, from }) => mentionIn(path, from)))}.`;
+  const means: Means = { call: { level: 'serializable' } };
+  const sections = starts.map((span) => sectionOf(span, [statement], []));
+  const text = { kind: 'serializable', advice, means, followUp: retryAfter(`error ${errorCode}`), code: [statement] };
+  return starts.length === 0 ? null : candidateOf(locks, text, sections);
 }
 
 function advisoryLock(locks: ServerLocks, spans: readonly Span[], { subjects }: Diagnosis): Candidate {
@@ -199,22 +200,19 @@ function advisoryLock(locks: ServerLocks, spans: readonly Span[], { subjects }: 
   const { take, session } = locks.advisoryLock(name);
   if (session !== undefined) {
     const starts = spans.map(fromStartOfTransaction);
-    const advice = `Let all these requests take turns: hold this lock on one connection around ${listOf(starts.map(extentOf))}. Go on only if ${session.success}, and release the lock after any commit, also on errors:`;
+    const advice = `Keep a named lock on one connection ${listOf(starts.map(extentOf))}. Go on only if ${session.success}, and release it after any commit or error.`;
     return candidateOf(
       locks,
       { kind, advice, code: [take, session.release] },
       starts.map((span) => sectionOf(span, [take], [session.release])),
     );
   }
-  const advice = `${transactionAdvice(spans)}Let all these requests take turns, with this statement before ${mentionAll(
-    'the first',
-    spans.map(({ from }) => from),
-    spans,
-  )}:`;
+  const firsts = spans.map(({ from }) => from);
+  const advice = sentences(`Take an advisory lock before ${mentionAll('the first', firsts, spans)}.`, transactionAdvice(spans));
   const sections = spans.map((span) =>
     lacksTransaction(span) ? sectionOf(span, ['BEGIN', take], ['COMMIT']) : sectionOf(span, [take], []),
   );
-  return candidateOf(locks, { kind, advice, code: [take] }, sections);
+  return candidateOf(locks, { kind, advice, means: meansOf('statement', spans), code: [take] }, sections);
 }
 
 /** The writer needs a transaction too, or the snapshot may fall between its writes. */
@@ -222,8 +220,8 @@ function snapshot(locks: ServerLocks, [reader, ...writers]: readonly Span[]): Ca
   const code = reader && locks.beginSnapshot(reader.from, !lacksTransaction(reader));
   if (!reader || !code) return null;
   const unprotected = writers.filter((span) => lacksTransaction(span) && span.path.filter(isWrite).length > 1);
-  const advice = `${transactionAdvice([reader, ...unprotected])}Let ${reader.operation} read from one snapshot, by beginning with:`;
-  return candidateOf(locks, { kind: 'snapshot', advice, code }, [
+  const advice = sentences(`Let ${reader.operation} read from one snapshot.`, transactionAdvice([reader, ...unprotected]));
+  return candidateOf(locks, { kind: 'snapshot', advice, code, means: { call: { level: 'repeatable read' } } }, [
     sectionOf(fromStartOfTransaction(reader), code, lacksTransaction(reader) ? ['COMMIT'] : []),
     ...unprotected.map((span) => sectionOf(span, ['BEGIN'], ['COMMIT'])),
   ]);
@@ -232,8 +230,10 @@ function snapshot(locks: ServerLocks, [reader, ...writers]: readonly Span[]): Ca
 function transaction(locks: ServerLocks, spans: readonly Span[]): Candidate | null {
   const unprotected = spans.filter((span) => lacksTransaction(span) && span.from !== span.to);
   const sections = unprotected.map((span) => sectionOf(span, ['BEGIN'], ['COMMIT']));
-  const advice = transactionAdvice(unprotected).trim();
-  return sections.length === 0 ? null : candidateOf(locks, { kind: 'transaction', advice, code: [] }, sections);
+  const advice = transactionAdvice(unprotected);
+  return sections.length === 0
+    ? null
+    : candidateOf(locks, { kind: 'transaction', advice, means: { call: 'transaction' }, code: [] }, sections);
 }
 
 /** False if the calls set that isolation level already, or if a statement would have to be added within a query such as `BEGIN; SELECT`. */
@@ -257,8 +257,14 @@ function immediateTransaction(diagnosis: Diagnosis, first: ServiceStep, harmful:
   const writeLockSections = (isLocked ? begins.map((step) => ({ ...party, from: step, to: step })) : spans).map((span) =>
     sectionOf(span, [], []),
   );
-  const advice = (isLocked ? '' : transactionAdvice(spans)) + lock.advice;
-  return [{ kind: 'immediate-transaction', advice, code: lock.code, patch: writeLockPatch(writeLockSections) }];
+  const { statement, ...followUp } = lock;
+  const [extent, patch] = [isLocked ? '' : transactionAdvice(spans), writeLockPatch(writeLockSections)];
+  const allBegins = [...begins, ...diagnosis.other.path.filter((step) => step.kind === 'begin' && embeddedRunOf(step))];
+  if (begins.length > 0 && allBegins.every(beginsWithLock))
+    return extent === '' ? [] : [{ kind: 'immediate-transaction', advice: extent, means: { call: 'transaction' }, code: [], patch }];
+  const advice = sentences(extent, `Begin ${extent === '' ? 'each transaction that writes' : 'it'} with ${statement}.`);
+  const means: Means = { call: 'immediate', opensTransaction: extent !== '' };
+  return [{ kind: 'immediate-transaction', advice, ...followUp, means, code: [statement], patch }];
 }
 
 type LockRemedy = (locks: ServerLocks, spans: readonly Span[], diagnosis: Diagnosis) => Candidate | null;
@@ -285,7 +291,7 @@ export function lockRemedies(diagnosis: Diagnosis): readonly Candidate[] {
   const spans = spansOf(diagnosis, first, harmful);
   const { path } = diagnosis.party;
   const call = path.slice(path.indexOf(first), path.indexOf(harmful)).find((step) => step.kind === 'call');
-  const caveat = call && `The lock is held during ${mention(call)}, so give that call a timeout.`;
+  const caveat = call && `The lock lasts through ${mention(call)}, so give that call a timeout.`;
   const candidates = (BY_KIND[kind] ?? []).flatMap((remedy) => remedy(locks, spans, diagnosis) ?? []);
   return candidates
     .filter((each) => isApplicable(each, diagnosis))

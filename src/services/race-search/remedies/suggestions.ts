@@ -4,6 +4,7 @@ import type { ServiceStep } from '../../steps/index.ts';
 import { type BlamedPair, hasKeys, outlineOfStep, remediesOf, type Suggestion } from '../../stores/index.ts';
 import { differingFacts } from '../causes/damage.ts';
 import type { Diagnosis, RaceKind } from '../causes/diagnosis.ts';
+import type { Trial } from '../effects/effects.ts';
 import {
   columnWritesOf,
   inOneTransaction,
@@ -43,7 +44,7 @@ const isConditional = (write: ServiceStep): boolean =>
 function checkResult(terms: Terms): Suggestion | null {
   const { party, other, harmful, later } = terms;
   const isRefused = [party, other].some(({ path }) => path.findLast((step) => harmful && isSameStatement(harmful, step))?.rowCount === 0);
-  const advice = `In the call that loses, ${later} already changes nothing. Check its result before the request has any other effect.`;
+  const advice = `In the request that loses, ${later} already changes nothing. Check its result before the request has any other effect.`;
   return isRefused ? ['check-result', advice + claimFirst(terms)] : null;
 }
 
@@ -58,7 +59,7 @@ function sharedLock(terms: Terms): Suggestion {
   const { extent, otherOperation, first } = terms;
   const lock = first?.kind === 'lock' ? 'one wider lock' : 'a lock';
   return (
-    commonStoreOf(terms).replaceLock?.(terms) ?? ['lock', `Hold ${lock} ${extent}, and let each ${otherOperation} take the same lock.`]
+    commonStoreOf(terms).replaceLock?.(terms) ?? ['lock', `Keep ${lock} ${extent}, and let each ${otherOperation} take the same lock.`]
   );
 }
 
@@ -74,6 +75,7 @@ function conditionalUpdate(terms: Terms): Suggestion {
   return [
     'conditional-update',
     `Repeat the check that follows ${earlier} in the ${words.filter} of ${later}, and refuse the request if nothing was changed.${claimFirst(terms)}${example && ` ${example}`}`,
+    'condition',
   ];
 }
 
@@ -83,20 +85,39 @@ function atomicUpdate(terms: Terms): Suggestion {
     return ['conditional-update', `Add FOR UPDATE to the subquery, function or trigger that reads the old value for ${later}.`];
   if (harmful === undefined || hasKeys(harmful.peer) || (isAtomicUpdate(harmful) && !setsDamagedField)) return conditionalUpdate(terms);
   const how = isAtomicUpdate(harmful) ? 'from the stored value' : remediesOf(harmful.peer).words.compute;
-  const retry = `conditional on what ${earlier} has returned, and start again whenever nothing was changed.`;
+  const retry = `conditional on what ${earlier} has returned, and retry if nothing was changed.`;
   const canRetry = first !== harmful && !isConditional(harmful) && !outlineOfStep(harmful).isUpsert;
-  if (terms.isDamageElsewhere) return canRetry ? ['conditional-update', `Make ${later} ${retry}${claimFirst(terms)}`] : sharedLock(terms);
+  if (terms.isDamageElsewhere)
+    return canRetry ? ['conditional-update', `Make ${later} ${retry}${claimFirst(terms)}`, 'condition'] : sharedLock(terms);
   const alternative = canRetry ? ` Or make it ${retry}` : '';
-  return ['conditional-update', `Let ${later} compute ${fields} ${how}, and write only what the request changes.${alternative}`];
+  const advice = `Let ${later} compute ${fields} ${how}, and write only what the request changes.${alternative}`;
+  return isAtomicUpdate(harmful) ? ['conditional-update', advice] : ['conditional-update', advice, 'compute'];
 }
 
-function guardedInsert({ objection, earlier, later, first, harmful }: Terms): Suggestion {
-  const isUpsert = harmful !== undefined && outlineOfStep(harmful).isUpsert;
-  if (objection.trial.outcome.steps.some(({ collision }) => collision === 'a duplicate key')) {
-    const upsert = `Use ${remediesOf(harmful?.peer).words.upsert} for ${later}, or catch its duplicate key`;
-    const found = first === harmful ? 'the row exists' : `${earlier} finds the row`;
-    return ['upsert', `${isUpsert ? `Catch the duplicate key of ${later}` : upsert}, and then do what follows when ${found}.`];
-  }
+/** Null unless the blamed write itself has got a duplicate key. */
+function duplicateKey({ objection: { trial, order }, earlier, later, first, harmful }: Terms): Suggestion | null {
+  const usesIn = ({ outcome }: Trial) => outcome.steps.filter((step) => harmful && isSameStatement(harmful, step));
+  const failed = usesIn(trial).find(({ collision }) => collision === 'a duplicate key');
+  if (failed === undefined) return null;
+  const { words, abortedTransactionCode } = remediesOf(failed.peer);
+  const aborts = abortedTransactionCode !== undefined && failed.isInTransaction;
+  const retry = `After a duplicate key in ${later}, ${aborts ? 'roll back and ' : ''}start again at ${earlier}.`;
+  // An upsert would drop a row if the serial run, too, inserts a row for each request.
+  const needsBothRows = usesIn(order).filter(({ hasChangedNothing }) => !hasChangedNothing).length >= usesIn(trial).length;
+  if (outlineOfStep(failed).isUpsert || needsBothRows) return ['upsert', retry];
+  const onward = `do what follows when ${first === harmful ? 'the row exists' : `${earlier} finds the row`}`;
+  if (aborts && trial.outcome.steps.some(({ errorCode }) => errorCode === abortedTransactionCode))
+    return [
+      'upsert',
+      `The code catches the duplicate key of ${later}, but its transaction has failed by then. Use ${words.upsert}, or a savepoint.`,
+      'upsert',
+    ];
+  if (!aborts && trial.outcome.answers.every(({ status }) => status !== null && status < 500))
+    return ['upsert', `The code already handles the duplicate key of ${later}. After that error, ${onward}.`];
+  return ['upsert', `Use ${words.upsert} for ${later}. If the row was there already, ${onward}.`, 'upsert'];
+}
+
+function guardedInsert({ earlier, later, first, harmful }: Terms): Suggestion {
   const check = first === harmful ? `the condition of ${earlier}` : `the check that follows ${earlier}`;
   return [
     'counter',
@@ -126,7 +147,7 @@ function completion(terms: Terms): Suggestion {
   const { completeWork } = remediesOf(first?.peer);
   if (completeWork !== undefined) return completeWork(terms);
   if (first !== undefined && first.peer === harmful?.peer && first.kind !== 'call' && !terms.sharesTransaction)
-    return ['transaction', `Put ${earlier} and ${later} into one transaction.`];
+    return ['transaction', `Put ${earlier} and ${later} into one transaction.`, 'transaction'];
   return [
     'outbox',
     `Store with ${earlier} that ${later} is still due (an outbox), and let a worker or the retry repeat it, with an idempotency key, until it succeeds.`,
@@ -155,7 +176,7 @@ const SUGGESTIONS: { readonly [kind in RaceKind]: (terms: Terms) => Suggestion }
   'lost update': (terms) => checkResult(terms) ?? atomicUpdate(terms),
   'check-then-act': (terms) => checkResult(terms) ?? conditionalUpdate(terms),
   'write skew': sharedLock,
-  'check-then-insert': (terms) => checkResult(terms) ?? guardedInsert(terms),
+  'check-then-insert': (terms) => checkResult(terms) ?? duplicateKey(terms) ?? guardedInsert(terms),
   'duplicate number': counter,
   'stale total': sharedLock,
   'read skew': singleRead,
@@ -166,7 +187,7 @@ const SUGGESTIONS: { readonly [kind in RaceKind]: (terms: Terms) => Suggestion }
   'separate writes': atomicWrites,
   'writes out of order': ({ earlier, later }) => [
     'outbox',
-    `Hold a lock from ${earlier} until after ${later}, or let one worker pass the changes on in their order (an outbox).`,
+    `Keep a lock from ${earlier} until after ${later}, or let one worker pass the changes on in their order (an outbox).`,
   ],
   deadlock: avoidDeadlock,
   'locked database': waitForLock,
@@ -186,7 +207,7 @@ const SUGGESTIONS: { readonly [kind in RaceKind]: (terms: Terms) => Suggestion }
     'check-again',
     `Repeat ${earlier} in the request that sends ${later}, under one lock, or let a constraint refuse the second write.`,
   ],
-  'shared connection': () => ['request-state', 'Await nothing within a transaction, or hold a mutex around each use of the connection.'],
+  'shared connection': () => ['request-state', 'Await nothing within a transaction, or lock a mutex around each use of the connection.'],
   'not found': sharedLock,
   'job claimed twice': (terms) => checkResult(terms) ?? atomicClaim(terms),
   'job before commit': ({ earlier, later }) => ['reorder', `Move ${earlier} behind ${later} and its commit.`],

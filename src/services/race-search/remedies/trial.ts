@@ -10,7 +10,7 @@
  */
 
 import { plural } from '../../../verdicts/report/index.ts';
-import { intersects } from '../../dependencies/index.ts';
+import { callsOfSteps, intersects } from '../../dependencies/index.ts';
 import {
   EMPTY_PATCH,
   type Experiment,
@@ -22,6 +22,7 @@ import {
   type Work,
 } from '../../experiments/index.ts';
 import { needsOfExperiment } from '../../faults/index.ts';
+import type { ServiceStep } from '../../steps/index.ts';
 import { hasKeys, remediesOf, shapeOfStep } from '../../stores/index.ts';
 import { type CaseContext, mergeActions } from '../cases/context.ts';
 import { overlapCases } from '../cases/pair-cases.ts';
@@ -39,7 +40,9 @@ import { BrokenRun } from '../judge/outcomes.ts';
 import { serialRun, soloRun } from '../judge/serial-orders.ts';
 import { actionsOf, needsOf, type Survey } from '../survey/survey.ts';
 import { Excuses } from '../terms/excuse-table.ts';
+import { isRead, isSameStatement } from '../terms/statements.ts';
 import type { Advice, TrialResult } from './advice.ts';
+import { retryAfter } from './lock-remedies.ts';
 import { insertsDespiteMatch } from './schema-remedies.ts';
 
 /** The other writers of the table that a trial runs, because an index or a constraint could refuse them. */
@@ -55,9 +58,11 @@ const NO_REPLAY = 'the requests no longer work as in the search even without it,
 class Ending extends Error {
   readonly result: TrialResult;
 
-  constructor(status: 'fails' | 'not-tried', clause: string) {
+  /** `insufficient`: the remedy leaves this race, but has done no harm. */
+  constructor(status: 'fails' | 'insufficient' | 'not-tried', clause: string) {
     super(clause);
-    this.result = { status, result: `${clause.charAt(0).toUpperCase()}${clause.slice(1)}.` };
+    const result = `${clause.charAt(0).toUpperCase()}${clause.slice(1)}.`;
+    this.result = { status: status === 'insufficient' ? 'fails' : status, result, isHarmful: status === 'fails' };
   }
 }
 
@@ -69,6 +74,22 @@ function resultOf(error: unknown): TrialResult {
 }
 
 const errorCodesIn = ({ steps }: Pick<Outcome, 'steps'>): readonly string[] => steps.flatMap(({ errorCode }) => errorCode ?? []);
+
+const serializationCodeOf = (step: ServiceStep | undefined) => remediesOf(step?.peer).locks?.serializable?.errorCode;
+
+/** Whether some call has given up after a serialization failure, without repeating a read. Undefined if no call had such a failure. */
+function lacksRetry(experiment: Experiment, outcome: Outcome): boolean | undefined {
+  const [{ steps }, calls] = [outcome, callsOfSteps(experiment, outcome)];
+  const failures = steps.filter((step) => step.errorCode !== undefined && step.errorCode === serializationCodeOf(step));
+  const isRetried = (failure: ServiceStep): boolean => {
+    const own = steps.filter((step) => calls.get(step) === calls.get(failure) && isRead(step));
+    const [earlier, later] = [true, false].map((isEarlier) =>
+      own.filter((step) => steps.indexOf(step) <= steps.indexOf(failure) === isEarlier),
+    );
+    return later?.some((step) => earlier?.some((each) => isSameStatement(each, step))) === true;
+  };
+  return failures.length === 0 ? undefined : !failures.every(isRetried);
+}
 
 /** The length of a hold makes no other order. */
 const keyOfOrder = ({ prefix, calls, probes, schedule }: Experiment): string =>
@@ -88,7 +109,7 @@ export class RemedyTrial {
   /** The errors that the operations also get without the remedy. */
   readonly #usualErrors: ReadonlySet<string>;
   readonly #orders = new Map<string, Outcome>();
-  /** The new errors of the call that loses the race. */
+  /** The new errors of the call that loses the race, unless the service handles them already. */
   readonly #loserErrors = new Set<string>();
   #skippedOrders = 0;
   /** A sentence if the order of the finding still ends with the damage of another finding. */
@@ -155,7 +176,8 @@ export class RemedyTrial {
       yield* this.#whileRequestsWork(this.#runOtherStates(() => outcomes.count >= end));
       const success = `Tried in ${plural(this.#orders.size, 'order')}: ${this.#describeSuccess()}${this.#remainder}`;
       const notes = [...(yield* this.#repeatRelated()), ...(yield* this.#replayToEnd(brokenRequests))];
-      return { status: 'works', result: [success, ...(coversWriters ? [] : [OTHER_WRITERS]), ...notes].join(' ') };
+      const result = [success, ...(coversWriters ? [] : [OTHER_WRITERS]), ...notes].join(' ');
+      return { status: 'works', result, ...(this.#loserErrors.size > 0 && { followUp: this.#describeHandling() }) };
     } catch (error) {
       return resultOf(error);
     }
@@ -202,15 +224,15 @@ export class RemedyTrial {
   #describeSuccess(): string {
     const skipped =
       this.#skippedOrders === 0 ? '' : ` (in ${plural(this.#skippedOrders, 'further order')} the remedy could not be applied)`;
-    const gone = (this.#others.length > 0 ? 'this race was gone' : 'the race was gone, with no wrong data') + skipped;
-    if (this.#loserErrors.size === 0) return `${gone}.`;
-    const { kind, first, harmful } = this.#advice.diagnosis;
-    const codes = [first, harmful].map((step) => remediesOf(step?.peer).locks?.serializable?.errorCode);
-    const mustRetry = codes.some((code) => this.#loserErrors.has(`error ${code}`));
-    const rollback = harmful?.isInTransaction === true ? 'roll its transaction back, and ' : '';
-    const reaction = kind === 'duplicate number' ? 'let it try again with a new number' : 'answer it as if it had come second';
-    const handling = mustRetry ? 'run its whole transaction again' : rollback + reaction;
-    return `${gone}. The loser now gets ${[...this.#loserErrors].join(' or ')}, so ${handling}.`;
+    return `${this.#others.length > 0 ? 'this race was gone' : 'the race was gone, with no wrong data'}${skipped}.`;
+  }
+
+  #describeHandling(): string {
+    const { kind, harmful } = this.#advice.diagnosis;
+    const errors = [...this.#loserErrors].join(' or ');
+    if (this.#loserErrors.has(`error ${serializationCodeOf(harmful)}`)) return retryAfter(errors);
+    const reaction = kind === 'duplicate number' ? 'retry with a new number' : 'answer as if it had come second';
+    return `The loser then gets ${errors}: ${harmful?.isInTransaction === true ? 'roll back, and ' : ''}${reaction}.`;
   }
 
   #newErrorsIn(outcome: Pick<Outcome, 'steps'>): readonly string[] {
@@ -383,14 +405,16 @@ export class RemedyTrial {
       throw new Ending('fails', `with it, the service crashes${errors[0] ? ` after ${errors[0]}` : ''}`);
     const stuck = outcome.answers.find(({ error }) => error === 'LC_TIMEOUT');
     if (stuck !== undefined && !isControl) throw new Ending('fails', `with it, ${operationOf(experiment, stuck)} gets no answer`);
-    for (const objection of (yield* this.#examiner.judge(experiment)).verdict)
+    const { verdict } = yield* this.#examiner.judge(experiment);
+    for (const objection of verdict)
       if (!isControl || damageOf(objection).some((name) => this.#advice.conflict.damage.includes(name)))
         yield* this.#weigh(objection, isDecisive);
     // An error that the same calls get one after the other is not that of a loser.
     if (errors.length > 0 && this.#patch?.kind === 'migration') yield* this.#runSerially(serialPairOf(experiment));
     // The simulator does not see SQLite's errors.
     const hasServerError = outcome.answers.some(({ status }) => status === 500);
-    for (const error of errors.length === 0 && hasServerError ? ['an error'] : errors) this.#loserErrors.add(error);
+    if (lacksRetry(experiment, outcome) ?? (hasServerError || verdict.length > 0))
+      for (const error of errors.length === 0 && hasServerError ? ['an error'] : errors) this.#loserErrors.add(error);
     this.#orders.set(keyOfOrder(experiment), outcome);
     return outcome;
   }
@@ -416,12 +440,12 @@ export class RemedyTrial {
     if (yield* this.#isOfOtherFinding(objection)) {
       if (!isDecisive || objection.kind !== 'effects') return;
       const rest = `the same order leaves wrong data in ${placeOf(objection)}, as another finding reports`;
-      if (own.kind !== 'effects') throw new Ending('fails', `with it, ${rest}`);
+      if (own.kind !== 'effects') throw new Ending('insufficient', `with it, ${rest}`);
       this.#remainder = ` It is not enough alone: ${rest}.`;
       return;
     }
-    if (deadlockIn(objection.trial.outcome) !== undefined) throw new Ending('fails', 'with it, the calls deadlock');
-    if (lockFailureIn(objection.trial) !== undefined) throw new Ending('fails', 'with it, a call finds the database locked');
+    if (deadlockIn(objection.trial.outcome) !== undefined) throw new Ending('fails', 'with it, the requests deadlock');
+    if (lockFailureIn(objection.trial) !== undefined) throw new Ending('fails', 'with it, a request finds the database locked');
     if (objection.kind === 'error' && objection.failure.kind !== 'all' && own.kind !== 'error') return;
     const placesOf = (each: Objection): readonly string[] =>
       Object.values(differingFacts(each)).flatMap((facts) => facts.map(({ place }) => place));
@@ -432,8 +456,8 @@ export class RemedyTrial {
     if (objection.excuse !== undefined && !(isOwnDamage && (hasFailure || placeOf(objection) === placeOf(own)))) return;
     const place = placeOf(objection);
     throw new Ending(
-      'fails',
-      objection.kind === 'effects' ? `with it, ${place} is still wrong` : 'with it, a call still gets a wrong answer',
+      'insufficient',
+      objection.kind === 'effects' ? `with it, ${place} is still wrong` : 'with it, a request still gets a wrong answer',
     );
   }
 }

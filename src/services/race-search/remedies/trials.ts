@@ -19,6 +19,7 @@ export function* tryRemedies(survey: Survey, open: readonly Advice[], all: reado
   const queue = open.filter(({ next }) => next !== undefined).slice(0, Math.ceil(budget / START_COST));
   const controls = new Map<Advice, TrialResult | null>();
   const brokenRequests = new Set<string>();
+  for (const advice of all) advice.peers = all;
   // All control runs come first, because no patch is in use yet.
   outcomes.usePatch(undefined);
   for (const advice of queue) controls.set(advice, yield* new RemedyTrial(survey, advice, all).runControl());

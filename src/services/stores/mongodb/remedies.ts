@@ -40,9 +40,10 @@ export const remedies: StoreRemedies = {
   indexedBlanks: ['a stored null'],
   uniqueIndex,
   replaceLock({ extent, otherOperation, sharesTransaction }) {
-    const start = sharesTransaction ? 'A transaction does not protect what it only reads.' : `Use withTransaction ${extent}.`;
-    const conflict = `Begin it by raising a version in one existing document, such as the parent, and let each ${otherOperation} do the same.`;
-    return ['transaction', `${start} ${conflict} The loser gets a write conflict, and has to run again.`];
+    const start = sharesTransaction ? 'A transaction does not protect what it only reads.' : `Use a transaction ${extent}.`;
+    const conflict = `Begin it, and each ${otherOperation}, by raising a version in one existing document, such as the parent.`;
+    const advice = `${start} ${conflict} Retry after a write conflict.`;
+    return sharesTransaction ? ['transaction', advice] : ['transaction', advice, 'transaction'];
   },
   joinReads: ({ earlier, later, otherOperation, sharesTransaction }) =>
     sharesTransaction

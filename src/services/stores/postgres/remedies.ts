@@ -23,12 +23,14 @@ const dialect: Dialect = {
 
 export const remedies: StoreRemedies = {
   words: SQL_WORDS,
+  abortedTransactionCode: '25P02',
   uniqueIndex: (rule) => sqlIndex(dialect, rule),
   forbidNegative: (place, table, column) => sqlConstraint(dialect, place, table, column),
   locks: {
     server: 'postgres',
     serializable: { statement: 'SET TRANSACTION ISOLATION LEVEL SERIALIZABLE', errorCode: '40001' },
     advisoryLock: (name) => ({ take: `SELECT pg_advisory_xact_lock(hashtext('${name}'))` }),
-    beginSnapshot: (_, areInOneTransaction) => [areInOneTransaction ? REPEATABLE_READ : 'BEGIN ISOLATION LEVEL REPEATABLE READ'],
+    beginSnapshot: ({ readsSnapshot }, areInOneTransaction) =>
+      areInOneTransaction ? (readsSnapshot ? null : [REPEATABLE_READ]) : ['BEGIN ISOLATION LEVEL REPEATABLE READ'],
   },
 };

@@ -4,6 +4,8 @@ import { type Dialect, quoteText, SQL_WORDS, sqlIndex } from '../sql/remedies.ts
 
 /** With a shared cache, even BEGIN IMMEDIATE fails without waiting. */
 const SHARED_CACHE_ERROR = 'SQLITE_LOCKED';
+/** The source files whose drivers set a busy timeout by default. */
+const HAS_DEFAULT_TIMEOUT = /\.(py|php|java|kt)$/;
 
 const dialect: Dialect = {
   server: 'sqlite',
@@ -15,7 +17,7 @@ const dialect: Dialect = {
 function waitForLock({ earlier, later, first, harmful }: BlamedPair, hasWaited: boolean): Suggestion {
   if (harmful?.errorCode === SHARED_CACHE_ERROR)
     return ['private-cache', 'Open the database without `cache=shared`, whose locks ignore the timeout.'];
-  if (first?.isInTransaction) return ['immediate-transaction', `Begin the transaction of ${earlier} with BEGIN IMMEDIATE.`];
+  if (first?.isInTransaction) return ['immediate-transaction', `Begin the transaction of ${earlier} with BEGIN IMMEDIATE.`, 'immediate'];
   if (first)
     return [
       'close-cursor',
@@ -28,7 +30,7 @@ function waitForLock({ earlier, later, first, harmful }: BlamedPair, hasWaited: 
     : 'Use a busy handler that lets other threads run, such as `busy_handler_timeout` in Ruby';
   const advice = hasWaited
     ? `The wait for the lock may stop the thread that has the lock. ${letRun}. Otherwise raise the busy timeout.`
-    : 'Send `PRAGMA busy_timeout = 5000` first on each connection, and begin each transaction that writes with BEGIN IMMEDIATE.';
+    : 'Send `PRAGMA busy_timeout = 5000` first on each connection.';
   return ['busy-timeout', advice];
 }
 
@@ -37,14 +39,15 @@ export const remedies: StoreRemedies = {
   storesBooleansAsNumbers: true,
   uniqueIndex: (rule) => sqlIndex(dialect, rule),
   writeLock(first, lockedOut) {
-    const exception = first.line?.file.endsWith('.rb') ? '; Rails before 8 needs a busy handler that sleeps in Ruby instead' : '';
-    const advice = `Make sure that each connection has a busy timeout${exception}. Begin each transaction that writes with this statement, which drivers may call the transaction mode:`;
-    return lockedOut?.errorCode === SHARED_CACHE_ERROR ? null : { advice, code: ['BEGIN IMMEDIATE'] };
+    if (lockedOut?.errorCode === SHARED_CACHE_ERROR) return null;
+    const file = first.line?.file ?? '';
+    const followUp = file.endsWith('.rb') ? 'Before Rails 8, use a busy handler that sleeps in Ruby.' : 'That needs a busy timeout.';
+    return { statement: 'BEGIN IMMEDIATE', ...(!HAS_DEFAULT_TIMEOUT.test(file) && { followUp }) };
   },
   waitForLock,
   // A pragma has no WHERE clause, and cannot compute.
   protectSetting: (name) =>
     name === 'pragma_user_version'
-      ? ['immediate-transaction', 'Read and set user_version in one transaction that begins with BEGIN IMMEDIATE.']
+      ? ['immediate-transaction', 'Read and set user_version in one transaction that begins with BEGIN IMMEDIATE.', 'immediate']
       : null,
 };

@@ -1,0 +1,55 @@
+/** Finds the framework that has generated a statement, and words a remedy for that framework. */
+import { posix } from 'node:path';
+import { readText } from '../../../base/node/optional-files.ts';
+import type { ServiceStep } from '../../steps/index.ts';
+import { sqlOf } from '../sql/text.ts';
+import { type Calls, FRAMEWORKS, type Framework, type IsolationLevel } from './table.ts';
+
+/** What a remedy needs from a framework. With `opensTransaction`, the code has no transaction there yet. */
+export interface Means {
+  readonly call: keyof Calls | { readonly level: IsolationLevel };
+  readonly opensTransaction?: boolean;
+}
+
+const MOST_BYTES = 512 * 1024;
+const LANGUAGES: { readonly [each in Framework['language']]: readonly [extension: RegExp, ...manifests: string[]] } = {
+  python: [/\.py$/, 'requirements.txt', 'pyproject.toml', 'Pipfile', 'setup.py', 'manage.py'],
+  ruby: [/\.r[bu]$/, 'Gemfile', 'config.ru'],
+  php: [/\.php$/, 'composer.json'],
+  javascript: [/\.([cm]?[jt]sx?|vue|svelte|astro)$/, 'package.json'],
+  java: [/\.(java|kt)$/, 'pom.xml', 'build.gradle', 'build.gradle.kts'],
+  go: [/\.go$/, 'go.mod'],
+};
+
+const foldersAbove = (path: string): readonly string[] =>
+  posix.dirname(path) === path ? [] : [posix.dirname(path), ...foldersAbove(posix.dirname(path))];
+
+/**
+ * `steps` went to one store. A framework must be able to have generated one of them, and be the only such framework that their source
+ * file names, or else the manifests between that file and the working directory. So SQL that was written by hand has no framework.
+ */
+export function frameworkOf(steps: readonly ServiceStep[]): Framework | undefined {
+  const file = steps.find(({ line }) => line)?.line?.file;
+  const possible = FRAMEWORKS.filter(
+    ({ language, query }) =>
+      (file === undefined || LANGUAGES[language][0].test(file)) &&
+      steps.some((step) => query?.test(sqlOf(step)[0]) ?? step.peer === 'mongodb'),
+  );
+  const manifestsOf = ({ language }: Framework): readonly string[] =>
+    foldersAbove(file ?? 'file').flatMap((folder) => LANGUAGES[language].slice(1).map((name) => `${folder}/${name}`));
+  const isNamedIn = ({ sign }: Framework, paths: readonly string[]): boolean =>
+    paths.some((path) => sign.test(readText(path, MOST_BYTES) ?? ''));
+  const inFile = possible.filter((each) => file !== undefined && isNamedIn(each, [file]));
+  const [framework, ...others] = inFile.length > 0 ? inFile : possible.filter((each) => isNamedIn(each, manifestsOf(each)));
+  return others.length > 0 ? undefined : framework && { ...framework, ...framework.byStore?.[steps[0]?.peer ?? ''] };
+}
+
+/** A sentence such as "In Django, add .select_for_update()". Undefined if the framework has no call for the remedy. */
+export function describeCall(framework: Framework, { call, opensTransaction }: Means): string | undefined {
+  const { name, transaction, isolation } = framework;
+  if (typeof call !== 'string' && isolation) return `In ${name}, ${isolation(call.level)}.`;
+  if (call === 'transaction') return transaction && `In ${name}, use ${transaction}.`;
+  const action = framework[typeof call === 'string' ? call : 'statement'];
+  const around = opensTransaction ? `${call === 'immediate' ? ', and use' : ' inside'} ${transaction}` : '';
+  return action && `In ${name}, ${action}${around}.`;
+}

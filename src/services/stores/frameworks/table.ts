@@ -1,0 +1,117 @@
+/** The call or setting for each kind of remedy in each framework. A missing cell means that the remedy is given in SQL alone. */
+
+export type IsolationLevel = 'serializable' | 'repeatable read' | 'read committed';
+
+/** Each cell but `transaction` continues the sentence "In Django, ...". */
+export interface Calls {
+  /** The object of "inside" or "use". */
+  readonly transaction?: string;
+  /** FOR UPDATE. SQLite and MongoDB have no row locks, and never get this remedy. */
+  readonly lock?: string;
+  /** Sends the remedy's own SQL, such as an advisory lock, within a transaction. */
+  readonly statement?: string;
+  /** A unique index on plain columns. */
+  readonly index?: string;
+  /** Runs the remedy's own SQL as a migration. */
+  readonly migration?: string;
+  /** SQLite's BEGIN IMMEDIATE. */
+  readonly immediate?: string;
+  /** An update that the database computes from the stored value. */
+  readonly compute?: string;
+  /** An update with a condition, which tells how many rows it has changed. */
+  readonly condition?: string;
+  /** An insert that does not fail if its key exists. */
+  readonly upsert?: string | undefined;
+}
+
+export interface Framework extends Calls {
+  readonly name: string;
+  readonly language: 'python' | 'ruby' | 'php' | 'javascript' | 'java' | 'go';
+  /** Matches a source file or a manifest that uses the framework. */
+  readonly sign: RegExp;
+  /** Matches the queries that the framework generates, with identifiers in double quotes. Absent for MongoDB. */
+  readonly query?: RegExp;
+  isolation?(level: IsolationLevel): string;
+  /** The cells that differ for a store. */
+  readonly byStore?: { readonly [store: string]: Calls };
+}
+
+const LOWER_CASE_QUERY = /\bselect .*from "/;
+const pascalCase = (level: string): string => level.replace(/(?:^| )(\w)/g, (_, letter: string) => letter.toUpperCase());
+const snakeCase = (level: string): string => level.replace(' ', '_');
+
+// biome-ignore format: a table, with related cells on one line
+export const FRAMEWORKS: readonly Framework[] = [
+  { name: 'Django', language: 'python', sign: /django/i, query: /\bSELECT .*("\w+"\."|"__count")/,
+    transaction: 'transaction.atomic()', lock: 'add .select_for_update()', statement: 'send it with connection.cursor().execute()',
+    index: 'add a UniqueConstraint to Meta.constraints', migration: 'use migrations.RunSQL()',
+    immediate: `set "transaction_mode": "IMMEDIATE" in the database's OPTIONS (since 5.1)`,
+    compute: 'use F()', condition: 'check the count from .filter(...).update()', upsert: 'use bulk_create(ignore_conflicts=True)' },
+  { name: 'SQLAlchemy', language: 'python', sign: /sqlalchemy|sqlmodel/i, query: /\bSELECT .* \nFROM /,
+    transaction: 'one session.begin()', lock: 'add .with_for_update()', statement: 'send it with session.execute(text(...))',
+    isolation: (level) => `first call session.connection(execution_options={"isolation_level": "${level.toUpperCase()}"})`,
+    index: 'add a UniqueConstraint to __table_args__', migration: "use Alembic's op.execute()",
+    immediate: `send it with exec_driver_sql() in a listener for the engine's "begin" event`,
+    compute: 'assign an expression such as Item.stock - 1', condition: 'check the rowcount of update().where(...)',
+    upsert: 'use insert().on_conflict_do_nothing()', byStore: { mysql: { upsert: 'use insert().on_duplicate_key_update()' } } },
+  { name: 'Active Record', language: 'ruby', sign: /\brails\b|active_?record/i, query: /\bSELECT .*("\w+"\.["*]|COUNT\(\*\) FROM ")/,
+    transaction: 'a transaction block', lock: 'add .lock', statement: 'send it with connection.execute()',
+    isolation: (level) => `use transaction(isolation: :${snakeCase(level)})`,
+    index: 'use add_index with unique: true', migration: 'use execute in a migration',
+    immediate: 'set default_transaction_mode: immediate in database.yml (the default since Rails 8)',
+    compute: 'use update_counters()', condition: 'check the count from .where(...).update_all()', upsert: 'use .insert()' },
+  { name: 'Eloquent', language: 'php', sign: /laravel|illuminate/i, query: LOWER_CASE_QUERY,
+    transaction: 'DB::transaction()', lock: 'add ->lockForUpdate()', statement: 'send it with DB::statement()',
+    index: 'use $table->unique() in a migration', migration: 'use DB::statement() in a migration',
+    immediate: "set 'transaction_mode' => 'IMMEDIATE' in config/database.php (Laravel 12 on PHP 8.4)",
+    compute: 'use ->increment()', condition: 'check the count from ->where(...)->update()', upsert: 'use insertOrIgnore()' },
+  { name: 'Prisma', language: 'javascript', sign: /prisma/i, query: /\bSELECT .*"\w+"\."\w+".* FROM ("[^"]+"\.)?"\w+" WHERE/,
+    transaction: 'prisma.$transaction()', lock: 'send that SELECT with tx.$queryRaw', statement: 'send it with tx.$executeRaw',
+    isolation: (level) => `pass { isolationLevel: '${pascalCase(level)}' } to $transaction()`,
+    index: 'add @@unique to the model', migration: 'add it to a migration from `prisma migrate dev --create-only`',
+    compute: 'use { increment: n }', condition: 'check the count from updateMany()',
+    upsert: 'use createMany() with skipDuplicates: true', byStore: { sqlite: { upsert: undefined } } },
+  { name: 'Drizzle', language: 'javascript', sign: /drizzle-orm/, query: LOWER_CASE_QUERY,
+    transaction: 'db.transaction()', lock: "use select() with .for('update')", statement: 'send it with tx.execute()',
+    isolation: (level) => `pass { isolationLevel: '${level}' } to db.transaction()`,
+    index: 'add uniqueIndex().on(...) to the table', migration: 'add it to a migration from `drizzle-kit generate --custom`',
+    immediate: "give the transaction { behavior: 'immediate' }",
+    compute: 'pass an sql`...` expression to .set()', condition: 'check how many rows .update().where(...) has changed',
+    upsert: 'add .onConflictDoNothing()', byStore: { mysql: { upsert: 'add .onDuplicateKeyUpdate()' } } },
+  { name: 'TypeORM', language: 'javascript', sign: /typeorm/, query: /\bSELECT .* FROM ("\w+"\.)?"\w+" "\w+"/,
+    transaction: 'dataSource.transaction(), with its manager', lock: "pass lock: { mode: 'pessimistic_write' }",
+    statement: 'send it with manager.query()', isolation: (level) => `use dataSource.transaction('${level.toUpperCase()}', ...)`,
+    index: 'add @Unique([...]) to the entity', migration: 'use queryRunner.query() in a migration',
+    compute: 'use increment()', condition: 'check `affected` in the result of update()', upsert: 'use insert().orIgnore() of a query builder' },
+  { name: 'Sequelize', language: 'javascript', sign: /sequelize/i, query: /\bSELECT .* FROM ("\w+"\.)?"\w+" AS "/,
+    transaction: 'sequelize.transaction(), and pass that transaction to each call', lock: 'pass lock: true',
+    statement: 'send it with sequelize.query()',
+    isolation: (level) => `pass { isolationLevel: '${level.toUpperCase()}' } to sequelize.transaction()`,
+    index: 'use queryInterface.addIndex() with unique: true', migration: 'use queryInterface.sequelize.query() in a migration',
+    immediate: "give the transaction { type: 'IMMEDIATE' }",
+    compute: 'use increment()', condition: 'check the count from Model.update()', upsert: 'use bulkCreate() with ignoreDuplicates: true' },
+  { name: 'Knex', language: 'javascript', sign: /knex/i, query: LOWER_CASE_QUERY,
+    transaction: 'knex.transaction()', lock: 'add .forUpdate()', statement: 'send it with trx.raw()',
+    isolation: (level) => `pass { isolationLevel: '${level}' } to knex.transaction()`,
+    index: 'use table.unique() in a migration', migration: 'use knex.raw() in a migration',
+    compute: 'use .increment()', condition: 'check the count from .where(...).update()', upsert: 'add .onConflict().ignore()' },
+  { name: 'Mongoose', language: 'javascript', sign: /mongoose/i, transaction: 'connection.transaction(), and pass its session to each call',
+    index: 'pass its fields and options to schema.index()', migration: 'pass its fields and options to schema.index()',
+    compute: 'use updateOne()', condition: 'check matchedCount in the result of updateOne()', upsert: 'use findOneAndUpdate()' },
+  { name: 'Hibernate', language: 'java', sign: /hibernate|data.jpa/, query: /\bselect .* from \S+ \w+\d_\d*\b/,
+    transaction: 'one transaction (@Transactional)', lock: 'read with LockModeType.PESSIMISTIC_WRITE',
+    statement: 'send it with createNativeQuery()',
+    isolation: (level) => `set hibernate.connection.isolation, or Spring's @Transactional(isolation), to ${snakeCase(level).toUpperCase()}`,
+    index: 'add a @UniqueConstraint to @Table', immediate: 'add transaction_mode=IMMEDIATE to the JDBC URL',
+    compute: 'use an HQL update with executeUpdate()', condition: 'check the count from executeUpdate()',
+    upsert: 'use an HQL insert with `on conflict do nothing` (since 6.5)' },
+  { name: 'GORM', language: 'go', sign: /gorm\.io/, query: /\bSELECT .* FROM "\w+"/,
+    transaction: 'db.Transaction()', lock: 'add .Clauses(clause.Locking{Strength: "UPDATE"})', statement: 'send it with tx.Exec()',
+    isolation: (level) => `pass &sql.TxOptions{Isolation: sql.Level${pascalCase(level)}} to db.Transaction()`,
+    index: 'give the fields a uniqueIndex tag with one name', migration: 'send it with db.Exec() in a migration',
+    immediate: 'add _txlock=immediate to the DSN', compute: 'use gorm.Expr()', condition: 'check RowsAffected of .Where(...).Update()',
+    upsert: 'add .Clauses(clause.OnConflict{DoNothing: true})' },
+  // These have no cells. They are here because their statements could be mistaken for those of a framework above.
+  { name: 'Kysely or MikroORM', language: 'javascript', sign: /kysely|mikro-orm/, query: LOWER_CASE_QUERY },
+  { name: "MongoDB's driver", language: 'javascript', sign: /['"]mongodb['"]/ },
+];
