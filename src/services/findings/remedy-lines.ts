@@ -1,6 +1,7 @@
 /** The remedies of a finding as text. */
 import { firstLines, wrap } from '../../verdicts/report/index.ts';
 import type { Remedy } from '../race-search/index.ts';
+import { wholeAdviceOf } from './whole-advice.ts';
 
 const ORDER: readonly Remedy['status'][] = ['works', 'pending', 'not-tried', 'fails'];
 const FAILED_LINES = 2;
@@ -8,15 +9,12 @@ const FAILED_LINES = 2;
 export const sortRemedies = (remedies: readonly Remedy[]): readonly Remedy[] =>
   remedies.toSorted((a, b) => ORDER.indexOf(a.status) - ORDER.indexOf(b.status));
 
-const nameOf = ({ kind }: Remedy): string => kind.replaceAll('-', ' ');
-
 /** The advice, and then the statements that the advice does not quote already. Statements are never wrapped. */
-function adviceLines({ status, advice, inFramework, followUp, code }: Remedy, width: number, indent: string): readonly string[] {
-  const text = [advice, inFramework, followUp].filter((sentence) => sentence !== undefined).join(' ');
-  return [
-    ...wrap(indent, `Remedy (${status === 'works' ? 'tried, works' : 'not tried'}): ${text}`, `${indent}  `, width),
-    ...code.filter((line) => !advice.includes(line)).map((line) => `${indent}    ${line}`),
-  ];
+function adviceLines(remedy: Remedy, width: number, indent: string): readonly string[] {
+  const { status, advice, code } = remedy;
+  const label = `Remedy (${status === 'works' ? 'tried, works' : 'not tried'})`;
+  const lines = wrap(indent, `${label}: ${wholeAdviceOf(remedy)}`, `${indent}  `, width);
+  return [...lines, ...code.filter((line) => !advice.includes(line)).map((line) => `${indent}    ${line}`)];
 }
 
 /** Those that work come first. One that is still `pending` counts as not tried. */
@@ -24,14 +22,11 @@ export function remedyLines(remedies: readonly Remedy[], width: number, indent =
   const inner = `${indent}  `;
   const paragraph = (text: string): readonly string[] => (text === '' ? [] : wrap(inner, text, inner, width));
   return sortRemedies(remedies).flatMap((remedy) => {
-    const { status, result, query } = remedy;
-    if (status === 'fails')
-      return firstLines(wrap(indent, `Not recommended for this race (${nameOf(remedy)}): ${result}`, inner, width), FAILED_LINES, width);
-    return [
-      ...adviceLines(remedy, width, indent),
-      ...paragraph(result),
-      ...(query === undefined ? [] : [...paragraph('To find the rows that already break it:'), `${inner}  ${query}`]),
-    ];
+    const { kind, status, result, query } = remedy;
+    const warning = `Not recommended for this race (${kind.replaceAll('-', ' ')}): ${result}`;
+    if (status === 'fails') return firstLines(wrap(indent, warning, inner, width), FAILED_LINES, width);
+    const duplicates = query === undefined ? [] : [...paragraph('To find the rows that already break it:'), `${inner}  ${query}`];
+    return [...adviceLines(remedy, width, indent), ...paragraph(result), ...duplicates];
   });
 }
 

@@ -2,7 +2,7 @@
 import type { JsonObject } from '../database-changes/index.ts';
 import type { ServiceStep } from '../steps/index.ts';
 import type { ColumnWrite, Condition, SqlName } from '../wire/index.ts';
-import type { Calls } from './frameworks/table.ts';
+import type { Cell } from './frameworks/table.ts';
 
 export type SqlServer = 'postgres' | 'mysql';
 
@@ -55,7 +55,7 @@ export interface ServerLocks {
 }
 
 /** A remedy that needs a change of the service's logic. `call` is the cell of a framework that carries it out. */
-export type Suggestion = readonly [kind: string, advice: string, call?: keyof Calls];
+export type Suggestion = readonly [kind: string, advice: string, call?: Cell];
 
 /** The two blamed steps of a race. `earlier` and `later` name them in a sentence. */
 export interface BlamedPair {

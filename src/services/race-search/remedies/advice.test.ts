@@ -4,7 +4,7 @@ import { type Document, encodeCommand, MONGODB_PORT, StepReader, sqliteStep } fr
 import type { Conflict } from '../causes/conflicts.ts';
 import type { Diagnosis, RaceKind } from '../causes/diagnosis.ts';
 import { plainFact } from '../effects/facts.ts';
-import { Advice } from './advice.ts';
+import { Advice, type TrialResult } from './advice.ts';
 import { lockRemedies } from './lock-remedies.ts';
 import { uniqueIndex } from './schema-remedies.ts';
 import { suggestionFor } from './suggestions.ts';
@@ -48,8 +48,8 @@ it.each<[string, Diagnosis, RegExp]>([
   ['$push', race('check-then-act', find({}), update({ $push: { tags: 'x' } })), /\{ "tags": \{ \$ne: value \} \}/],
   ['$ne', race('check-then-act', find({}), update({ $push: { tags: 'x' } }, { q: { tags: { $ne: 'x' } } }, 0)), /Check its result/],
   ['conditional', race('lost update', sql(READ), sql(`${WRITE} AND n > 0`)), /from the stored value/],
-  ['ON CONFLICT', race('check-then-insert', sql(READ), upsert), /^Catch the duplicate key/],
-  ['transaction', race('separate writes', sql(WRITE, true), sql(WRITE, true)), /^Hold a lock/],
+  ['ON CONFLICT', race('check-then-insert', sql(READ), upsert), /^After a duplicate key .* start again/],
+  ['transaction', race('separate writes', sql(WRITE, true), sql(WRITE, true)), /^Keep a lock/],
   ['Idempotency-Key', race('repeated effect', charge), /already sends/],
 ])('a suggestion does not say "%s" to code that has it', (existing, diagnosis, expected) => {
   const [, advice] = suggestionFor(diagnosis, []);
@@ -90,13 +90,13 @@ it.each<[Diagnosis, string | undefined]>([
 
 it('a query with several statements gets FOR UPDATE only on a SELECT at its end', () => {
   const adviceFor = (query: string) => lockRemedies(race('lost update', sql(query, true), sql(WRITE, true))).map(({ advice }) => advice);
-  expect(adviceFor(`BEGIN; ${READ};`)).toEqual(['Add FOR UPDATE to the SELECT on t.']);
+  expect(adviceFor(`BEGIN; ${READ};`)).toEqual(['Lock the row that the SELECT on t reads (FOR UPDATE).']);
   expect(adviceFor(`BEGIN; ${READ}; SELECT 1 FROM u`)).toEqual([]);
 });
 
 it('a lock on a statement that is sent twice names both uses', () => {
   expect(lockRemedies(race('lost update', sql(READ), sql(READ), sql(WRITE)))[0]?.advice).toMatch(
-    /from the first use of the SELECT on t to .* Add FOR UPDATE to each use of the SELECT on t\.$/,
+    /^Lock the row that each use of the SELECT on t reads .* from the first use of the SELECT on t to /,
   );
 });
 
@@ -117,7 +117,7 @@ it('a $push of different elements gets no advice against duplicates', () => {
 it.each(['ROLLBACK', 'COMMIT'])('a read whose transaction ends with %s needs one transaction up to the write', (end) => {
   const remedies = lockRemedies(race('lost update', sql(READ, true), sql(end), sql('BEGIN', true), sql(WRITE, true)));
   expect(remedies.map(({ kind }) => kind)).toEqual(['row-lock', 'advisory-lock']);
-  for (const { advice } of remedies) expect(advice).toMatch(/^Run everything from .* in one transaction/);
+  for (const { advice } of remedies) expect(advice).toMatch(/Use one transaction from .* with no commit or rollback in between/);
 });
 
 it('advice quotes a statement that its table does not identify', () => {
@@ -152,3 +152,68 @@ it.each<[string, Diagnosis, RegExp]>([
   ],
   ['one bulk write', { ...race('deadlock', sql(WRITE)), first: undefined }, /the rows of the UPDATE on t in the same order/],
 ])('the advice for a deadlock fits %s', (_, diagnosis, advice) => expect(suggestionFor(diagnosis, [])[1]).toMatch(advice));
+
+const INSERT = 'INSERT INTO t (id) VALUES (1)';
+const duplicate = (text: string, isInTransaction = false) => ({ ...sql(text, isInTransaction), collision: 'a duplicate key' });
+
+/** Two requests have sent the INSERT, and the second has failed with `after` following. The serial run has `serialInserts` inserts. */
+function collision(failed: { readonly statement: string }, status: number, after: readonly object[] = [], serialInserts = 1): Diagnosis {
+  const diagnosis = race('check-then-insert', sql(READ), sql(INSERT));
+  const steps = [diagnosis.harmful, { ...failed, signature: failed.statement }, ...after];
+  const order = { outcome: { steps: Array(serialInserts).fill(diagnosis.harmful) } };
+  const trial = { outcome: { steps, answers: [{ status: 200 }, { status }] } };
+  return { ...diagnosis, objection: { ...diagnosis.objection, trial, order } } as unknown as Diagnosis;
+}
+
+it.each<[string, Diagnosis, RegExp]>([
+  ['is not handled', collision(duplicate(INSERT), 500), /^Use ON CONFLICT for the INSERT on t\./],
+  [
+    'is caught within a failed transaction',
+    collision(duplicate(INSERT, true), 500, [{ ...sql(READ, true), errorCode: '25P02' }]),
+    /^The code catches .* Use ON CONFLICT, or a savepoint\.$/,
+  ],
+  ['is handled', collision(duplicate(INSERT), 409), /^The code already handles the duplicate key/],
+  ['refuses a row that a serial run inserts', collision(duplicate(INSERT), 500, [], 2), /^After a duplicate key .* start again/],
+  ['is that of another statement', collision(duplicate('INSERT INTO log (id) VALUES (1)'), 500), /^Let the database enforce/],
+])('the suggestion fits a duplicate key that %s', (_, diagnosis, advice) => expect(suggestionFor(diagnosis, [])[1]).toMatch(advice));
+
+const adviceOn = (diagnosis: Diagnosis): Advice => new Advice({ damage: [] } as unknown as Conflict, diagnosis, []);
+
+it.each<[string, TrialResult, readonly (readonly string[])[]]>([
+  ['only leaves the second race is listed for the first alone', { status: 'fails', result: '' }, [['works'], []]],
+  ['does harm in the second trial fails for both', { status: 'fails', result: '', isHarmful: true }, [['fails'], ['fails']]],
+])('a lock that works for one finding and %s', (_, second, expected) => {
+  const all = [WRITE, 'UPDATE u SET n = 2'].map((write) => adviceOn(race('lost update', sql(READ), sql(write))));
+  for (const [i, advice] of all.entries()) {
+    advice.peers = all;
+    advice.note(i === 0 ? { status: 'works', result: '' } : second);
+  }
+  expect(all.map(({ remedies }) => remedies.flatMap(({ kind, status }) => (kind === 'row-lock' ? status : [])))).toEqual(expected);
+});
+
+it('advice names a file once, and then only its lines', () => {
+  const steps = [READ, WRITE].map((text, i) => ({ ...sql(text), line: { file: 'shop/views.py', line: 17 + i, code: null } }));
+  expect(adviceOn(race('lost update', ...steps)).remedies[0]?.advice).toBe(
+    'Lock the row that shop/views.py:17 reads (FOR UPDATE). Use one transaction from the SELECT at line 17 to the UPDATE at line 18.',
+  );
+});
+
+it('a serializable transaction that was not tried needs a retry', () => {
+  const { remedies } = adviceOn(race('check-then-insert', sql('SELECT count(*) FROM t', true), sql(INSERT, true)));
+  expect(remedies[0]).toMatchObject({ kind: 'serializable', followUp: 'Retry the whole transaction after error 40001.' });
+});
+
+it('a transaction that reads a snapshot is not asked for a snapshot', () => {
+  const reads = [READ, 'SELECT n FROM u'].map((text) => ({ ...sql(text, true), readsSnapshot: true }));
+  expect(lockRemedies(race('read skew', ...reads))).toEqual([]);
+});
+
+it.each([
+  ['snapshot', /in join\. Begin it with BEGIN IMMEDIATE\.$/],
+  ['lock', /^Use one transaction from the SELECT on t to the UPDATE on t in join\.$/],
+])('SQLite is asked for BEGIN IMMEDIATE only if its transactions lack it (they begin with a %s)', (beginsWith, advice) => {
+  const steps = [sql(READ), { ...sql('BEGIN', true), kind: 'begin', beginsWith }, sql(WRITE, true)];
+  const diagnosis = race('lost update', ...steps.map((step) => ({ ...step, peer: 'sqlite', sqlite: {}, connection: 1 })));
+  const rival = { ...diagnosis.harmful, connection: 2 } as ServiceStep;
+  expect(lockRemedies({ ...diagnosis, rival })[0]?.advice).toMatch(advice);
+});

@@ -1,11 +1,9 @@
 /** The cause and the remedies of one finding, and how far their trials have come. */
-import { isDeepStrictEqual } from 'node:util';
 import { describeCall, frameworkOf, type Means, outlineOfStep } from '../../stores/index.ts';
 import { causeOf } from '../causes/cause-words.ts';
 import type { Conflict } from '../causes/conflicts.ts';
 import type { Diagnosis } from '../causes/diagnosis.ts';
 import type { Trial } from '../effects/effects.ts';
-import { labelOfExperiment } from '../judge/finding.ts';
 import type { Objection } from '../judge/judge.ts';
 import type { Candidate, Cause, Remedy } from '../judge/remedy.ts';
 import { isRead } from '../terms/statements.ts';
@@ -13,11 +11,8 @@ import { lockRemedies } from './lock-remedies.ts';
 import { checkConstraint, uniqueIndex } from './schema-remedies.ts';
 import { suggestionFor } from './suggestions.ts';
 
-export interface TrialResult extends Pick<Remedy, 'status' | 'result' | 'followUp'> {
-  /** The remedy has broken something, and not only left the race. */
-  readonly isHarmful?: boolean;
-}
-
+/** `isHarmful`: the remedy has broken something, and has not only left the race. */
+export type TrialResult = Pick<Remedy, 'status' | 'result' | 'followUp'> & { readonly isHarmful?: boolean };
 type Tried = TrialResult & { readonly candidate: Candidate };
 
 export const PENDING: TrialResult = { status: 'pending', result: 'Run the command with --only to try it.' };
@@ -45,20 +40,24 @@ function asUpsertRace(diagnosis: Diagnosis): Diagnosis | undefined {
 }
 
 /** Equal for remedies that a reader would take for the same: they lock the same read, or add the same statement at the same place. */
-function identityOf({ kind, patch, code }: Candidate): string {
-  if (patch.kind !== 'statements' || kind === 'advisory-lock') return code.join();
-  return patch.lockedReads[0] ?? [kind, patch.sections[0]?.first].join();
+const identityOf = ({ candidate: { kind, patch, code } }: Tried): string =>
+  patch.kind !== 'statements' || kind === 'advisory-lock' ? code.join() : (patch.lockedReads[0] ?? `${kind} ${patch.sections[0]?.first}`);
+
+/**
+ * A report must not both recommend a remedy and warn against it. Harm in the trial of any finding makes the remedy fail for all findings.
+ * A remedy that only leaves this race, and works for another finding, is not listed here.
+ */
+function reconcile(tried: Tried, all: readonly Tried[]): readonly Tried[] {
+  const twins = all.filter((each) => identityOf(each) === identityOf(tried));
+  const harmful = twins.find(({ isHarmful }) => isHarmful);
+  if (tried.status === 'works') return [harmful ?? tried];
+  return tried.status === 'fails' && harmful === undefined && twins.some(({ status }) => status === 'works') ? [] : [tried];
 }
 
-/** Writes "line 12" for a place in the file that the text has named last. */
-function withoutRepeatedFiles(text: string, { party, other }: Diagnosis): string {
-  let previous = '';
-  return text.replace(/(\S+):(\d+)\b/g, (place, file: string, line: string) => {
-    if (![...party.path, ...other.path].some((step) => step.line?.file === file)) return place;
-    const isRepeated = file === previous;
-    previous = file;
-    return isRepeated ? `line ${line}` : place;
-  });
+/** Names the file only once if all places of the text are in that file. */
+function withoutRepeatedFile(text: string): string {
+  const [file, ...others] = new Set(text.match(/(?<=\s)\S+\.\w+:(?=\d)/g));
+  return file && others.length === 0 ? text.replaceAll(file, (_, at) => (at > text.indexOf(file) ? 'line ' : file)) : text;
 }
 
 export class Advice {
@@ -103,54 +102,28 @@ export class Advice {
 
   get remedies(): readonly Remedy[] {
     const pending = this.next === undefined ? [] : [{ ...PENDING, candidate: this.next }];
-    const all = [...this.#tried.flatMap((tried) => this.#reconcile(tried)), ...pending].map((tried) => this.#remedyOf(tried));
+    const ofPeers = this.peers.flatMap((peer) => peer.#tried);
+    const all = [...this.#tried.flatMap((tried) => reconcile(tried, ofPeers)), ...pending].map((tried) => this.#remedyOf(tried));
     const working = all.filter(({ status }) => status === 'works');
     const failed = all.filter(({ status }) => status === 'fails');
     const isRefuted = this.#suggestion.kind === 'immediate-transaction' && failed.some(({ kind }) => kind === this.#suggestion.kind);
-    if (working.length === 0)
-      return [...all.filter((each) => !failed.includes(each)).slice(0, 1), ...(isRefuted ? [] : [this.#suggestion]), ...failed];
+    const untried = [...all.filter((each) => !failed.includes(each)).slice(0, 1), ...(isRefuted ? [] : [this.#suggestion])];
+    if (working.length === 0) return [...untried, ...failed];
     // A better UPDATE or INSERT needs no lock, so it is worth knowing beside a lock that works.
     const suggests = working.length === 1 && ['conditional-update', 'upsert'].includes(this.#suggestion.kind);
     return [...working, ...(suggests ? [this.#suggestion] : []), ...failed];
   }
 
-  /**
-   * One report must not both recommend a remedy and warn against it. If the very same change has done harm in the trial of another
-   * finding, it fails here too. Any other failure of a remedy that works elsewhere is told only beside the working remedy.
-   */
-  #reconcile(tried: Tried): readonly Tried[] {
-    const twinsOf = ({ candidate }: Tried, status: Remedy['status']) =>
-      this.peers.flatMap((peer) =>
-        peer.#tried
-          .filter((each) => each.status === status && identityOf(each.candidate) === identityOf(candidate))
-          .map((each) => ({ ...each, label: labelOfExperiment(peer.conflict.objection.trial.experiment) })),
-      );
-    const harmOf = (working: Tried) =>
-      twinsOf(working, 'fails').find(
-        ({ isHarmful, candidate }) => isHarmful && isDeepStrictEqual(candidate.patch, working.candidate.patch),
-      );
-    if (tried.status === 'fails') return twinsOf(tried, 'works').every(harmOf) ? [tried] : [];
-    if (tried.status !== 'works') return [tried];
-    const notes = twinsOf(tried, 'fails').map(({ label, result }) => ` It is no remedy for another race of ${label}. ${result}`);
-    const harm = harmOf(tried);
-    return harm ? this.#reconcile(harm) : [{ ...tried, result: tried.result + notes.join('') }];
-  }
-
   #textOf(advice: string, means: Means | undefined): Pick<Remedy, 'advice' | 'inFramework'> {
     const inFramework = this.#framework && means && describeCall(this.#framework, means);
-    return { advice: withoutRepeatedFiles(advice, this.diagnosis), ...(inFramework !== undefined && { inFramework }) };
+    return { advice: withoutRepeatedFile(advice), ...(inFramework !== undefined && { inFramework }) };
   }
 
   #remedyOf({ candidate, status, result, followUp: seen }: Tried): Remedy {
     const { patch: _, caveat, means, followUp: usual, ...text } = candidate;
     // The trial of an isolation level shows whether the service retries already.
     const followUp = seen ?? (status === 'works' && text.kind === 'serializable' ? undefined : usual);
-    return {
-      ...text,
-      ...this.#textOf(text.advice, means),
-      ...(followUp !== undefined && { followUp }),
-      status,
-      result: status === 'works' && caveat !== undefined ? `${result} ${caveat}` : result,
-    };
+    const outcome = { status, result: status === 'works' && caveat !== undefined ? `${result} ${caveat}` : result };
+    return { ...text, ...this.#textOf(text.advice, means), ...(followUp !== undefined && { followUp }), ...outcome };
   }
 }

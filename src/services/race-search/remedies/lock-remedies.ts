@@ -105,11 +105,9 @@ const sentences = (...texts: readonly string[]): string => texts.filter(Boolean)
 const meansOf = (call: Means['call'], spans: readonly Span[]): Means => ({ call, opensTransaction: spans.some(lacksTransaction) });
 
 function mentionAll(use: string, steps: readonly ServiceStep[], spans: readonly Span[]): string {
-  const texts = steps.map((step) => {
-    const span = spans.find(({ path }) => path.includes(step)) as Span;
-    return mentionUse(use, span, step) + (step.line === undefined && spans.length > 1 ? ` in ${span.operation}` : '');
-  });
-  return listOf(texts);
+  const mentionOne = (span: Span, step: ServiceStep): string =>
+    mentionUse(use, span, step) + (step.line === undefined && spans.length > 1 ? ` in ${span.operation}` : '');
+  return listOf(steps.map((step) => mentionOne(spans.find(({ path }) => path.includes(step)) as Span, step)));
 }
 
 const candidateOf = (
@@ -160,7 +158,8 @@ function readCommitted(locks: ServerLocks, spans: readonly Span[]): Candidate | 
   if (!locks.readCommitted || own.from.kind !== 'read' || !earlier.some(({ kind }) => kind === 'lock')) return null;
   const code = [locks.readCommitted];
   const operations = listOf(spans.map(({ operation }) => operation));
-  const advice = `The snapshot of ${mentionIn(own.path, own.from)} is older than the lock before it. Set READ COMMITTED just before each transaction of ${operations} begins.`;
+  const stale = `The snapshot of ${mentionIn(own.path, own.from)} is older than the lock before it.`;
+  const advice = `${stale} Set READ COMMITTED just before each transaction of ${operations} begins.`;
   const sections = ['BEGIN', 'START TRANSACTION'].map((begin) => ({ ...sectionOf(own, code, []), first: shapeOfSql(begin) }));
   return candidateOf(locks, { kind: 'read-committed', advice, code, means: { call: { level: 'read committed' } } }, sections);
 }
@@ -200,12 +199,10 @@ function advisoryLock(locks: ServerLocks, spans: readonly Span[], { subjects }: 
   const { take, session } = locks.advisoryLock(name);
   if (session !== undefined) {
     const starts = spans.map(fromStartOfTransaction);
-    const advice = `Keep a named lock on one connection ${listOf(starts.map(extentOf))}. Go on only if ${session.success}, and release it after any commit or error.`;
-    return candidateOf(
-      locks,
-      { kind, advice, code: [take, session.release] },
-      starts.map((span) => sectionOf(span, [take], [session.release])),
-    );
+    const ending = `Go on only if ${session.success}, and release it after any commit or error.`;
+    const advice = `Keep a named lock on one connection ${listOf(starts.map(extentOf))}. ${ending}`;
+    const sections = starts.map((span) => sectionOf(span, [take], [session.release]));
+    return candidateOf(locks, { kind, advice, code: [take, session.release] }, sections);
   }
   const firsts = spans.map(({ from }) => from);
   const advice = sentences(`Take an advisory lock before ${mentionAll('the first', firsts, spans)}.`, transactionAdvice(spans));
@@ -254,11 +251,9 @@ function immediateTransaction(diagnosis: Diagnosis, first: ServiceStep, harmful:
   const isLocked = kind === 'locked database';
   const lock = remediesOf(first.peer).writeLock?.(first, isLocked ? harmful : undefined);
   if (!lock || (isLocked && !first.isInTransaction)) return [];
-  const writeLockSections = (isLocked ? begins.map((step) => ({ ...party, from: step, to: step })) : spans).map((span) =>
-    sectionOf(span, [], []),
-  );
+  const locked = isLocked ? begins.map((step) => ({ ...party, from: step, to: step })) : spans;
   const { statement, ...followUp } = lock;
-  const [extent, patch] = [isLocked ? '' : transactionAdvice(spans), writeLockPatch(writeLockSections)];
+  const [extent, patch] = [isLocked ? '' : transactionAdvice(spans), writeLockPatch(locked.map((span) => sectionOf(span, [], [])))];
   const allBegins = [...begins, ...diagnosis.other.path.filter((step) => step.kind === 'begin' && embeddedRunOf(step))];
   if (begins.length > 0 && allBegins.every(beginsWithLock))
     return extent === '' ? [] : [{ kind: 'immediate-transaction', advice: extent, means: { call: 'transaction' }, code: [], patch }];

@@ -2,7 +2,7 @@
 import { groupBy } from '../../../base/core/index.ts';
 import { intersects, nameOfFact } from '../../dependencies/index.ts';
 import type { ServiceStep } from '../../steps/index.ts';
-import { type Means, nameIn, nounOfStore, outlineOfStep, remediesOf, shapeOfStep } from '../../stores/index.ts';
+import { nameIn, nounOfStore, outlineOfStep, remediesOf, shapeOfStep } from '../../stores/index.ts';
 import type { Condition, SqlName } from '../../wire/index.ts';
 import type { Diagnosis } from '../causes/diagnosis.ts';
 import type { Line } from '../effects/difference.ts';
@@ -92,12 +92,13 @@ export function uniqueIndex(diagnosis: Diagnosis): Candidate | null {
   const store = remediesOf(read.peer);
   const index = store.uniqueIndex?.({ read, place: row.place, key, partial, storedIn: (column) => columnOf(row.value, column) }) ?? null;
   const each = key.map(({ column }) => column.name).join(' and ');
-  const advice = `If ${row.place} may have only one ${partial.length === 0 ? '' : 'such '}${nounOfStore(read.peer)} for each ${each}, add a unique index.`;
+  const noun = (partial.length === 0 ? '' : 'such ') + nounOfStore(read.peer);
+  const advice = `If ${row.place} may have only one ${noun} for each ${each}, add a unique index.`;
   const hasText = key.some(({ column }) => !REFERENCE.test(column.name) && typeof columnOf(row.value, column) === 'string');
   const blanks = [...(hasText ? ['an empty text'] : []), ...(store.indexedBlanks ?? [])];
   const caveat = blanks.length === 0 ? undefined : `The index also allows ${blanks.join(' or ')} only once.`;
   const isPlain = partial.length === 0 && key.every(({ caseFunction }) => caseFunction === undefined);
-  const means: Means = { call: isPlain ? 'index' : 'migration' };
+  const means = { call: isPlain ? 'index' : 'migration' } as const;
   return index && { ...index, caveat, means, kind: partial.length === 0 ? 'unique-index' : 'partial-index', advice };
 }
 

@@ -4,7 +4,6 @@ import type { ServiceStep } from '../../steps/index.ts';
 import { type BlamedPair, hasKeys, outlineOfStep, remediesOf, type Suggestion } from '../../stores/index.ts';
 import { differingFacts } from '../causes/damage.ts';
 import type { Diagnosis, RaceKind } from '../causes/diagnosis.ts';
-import type { Trial } from '../effects/effects.ts';
 import {
   columnWritesOf,
   inOneTransaction,
@@ -72,11 +71,8 @@ function conditionalUpdate(terms: Terms): Suggestion {
   if (harmful.accesses.some(({ action }) => action === 'insert') || isConditional(harmful)) return sharedLock(terms);
   const { words, guardAppend } = remediesOf(harmful.peer);
   const [example = ''] = columnWritesOf(harmful).flatMap((write) => (hasDuplicate(terms, write.column) && guardAppend?.(write)) || []);
-  return [
-    'conditional-update',
-    `Repeat the check that follows ${earlier} in the ${words.filter} of ${later}, and refuse the request if nothing was changed.${claimFirst(terms)}${example && ` ${example}`}`,
-    'condition',
-  ];
+  const advice = `Repeat the check that follows ${earlier} in the ${words.filter} of ${later}, and refuse if nothing was changed.`;
+  return ['conditional-update', `${advice}${claimFirst(terms)}${example && ` ${example}`}`, 'condition'];
 }
 
 function atomicUpdate(terms: Terms): Suggestion {
@@ -87,8 +83,8 @@ function atomicUpdate(terms: Terms): Suggestion {
   const how = isAtomicUpdate(harmful) ? 'from the stored value' : remediesOf(harmful.peer).words.compute;
   const retry = `conditional on what ${earlier} has returned, and retry if nothing was changed.`;
   const canRetry = first !== harmful && !isConditional(harmful) && !outlineOfStep(harmful).isUpsert;
-  if (terms.isDamageElsewhere)
-    return canRetry ? ['conditional-update', `Make ${later} ${retry}${claimFirst(terms)}`, 'condition'] : sharedLock(terms);
+  if (terms.isDamageElsewhere && !canRetry) return sharedLock(terms);
+  if (terms.isDamageElsewhere) return ['conditional-update', `Make ${later} ${retry}${claimFirst(terms)}`, 'condition'];
   const alternative = canRetry ? ` Or make it ${retry}` : '';
   const advice = `Let ${later} compute ${fields} ${how}, and write only what the request changes.${alternative}`;
   return isAtomicUpdate(harmful) ? ['conditional-update', advice] : ['conditional-update', advice, 'compute'];
@@ -96,7 +92,7 @@ function atomicUpdate(terms: Terms): Suggestion {
 
 /** Null unless the blamed write itself has got a duplicate key. */
 function duplicateKey({ objection: { trial, order }, earlier, later, first, harmful }: Terms): Suggestion | null {
-  const usesIn = ({ outcome }: Trial) => outcome.steps.filter((step) => harmful && isSameStatement(harmful, step));
+  const usesIn = ({ outcome }: typeof trial) => outcome.steps.filter((step) => harmful && isSameStatement(harmful, step));
   const failed = usesIn(trial).find(({ collision }) => collision === 'a duplicate key');
   if (failed === undefined) return null;
   const { words, abortedTransactionCode } = remediesOf(failed.peer);
@@ -106,12 +102,9 @@ function duplicateKey({ objection: { trial, order }, earlier, later, first, harm
   const needsBothRows = usesIn(order).filter(({ hasChangedNothing }) => !hasChangedNothing).length >= usesIn(trial).length;
   if (outlineOfStep(failed).isUpsert || needsBothRows) return ['upsert', retry];
   const onward = `do what follows when ${first === harmful ? 'the row exists' : `${earlier} finds the row`}`;
+  const caught = `The code catches the duplicate key of ${later}, but its transaction has failed by then.`;
   if (aborts && trial.outcome.steps.some(({ errorCode }) => errorCode === abortedTransactionCode))
-    return [
-      'upsert',
-      `The code catches the duplicate key of ${later}, but its transaction has failed by then. Use ${words.upsert}, or a savepoint.`,
-      'upsert',
-    ];
+    return ['upsert', `${caught} Use ${words.upsert}, or a savepoint.`, 'upsert'];
   if (!aborts && trial.outcome.answers.every(({ status }) => status !== null && status < 500))
     return ['upsert', `The code already handles the duplicate key of ${later}. After that error, ${onward}.`];
   return ['upsert', `Use ${words.upsert} for ${later}. If the row was there already, ${onward}.`, 'upsert'];
@@ -119,10 +112,8 @@ function duplicateKey({ objection: { trial, order }, earlier, later, first, harm
 
 function guardedInsert({ earlier, later, first, harmful }: Terms): Suggestion {
   const check = first === harmful ? `the condition of ${earlier}` : `the check that follows ${earlier}`;
-  return [
-    'counter',
-    `Let the database enforce ${check}: with a unique index if only one row is ever allowed, or else with a counter that a conditional update raises before ${later}.`,
-  ];
+  const means = `a unique index if only one row is ever allowed, or else a counter that a conditional update raises before ${later}`;
+  return ['counter', `Let the database enforce ${check}, with ${means}.`];
 }
 
 function counter(terms: Terms): Suggestion {

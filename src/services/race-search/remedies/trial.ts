@@ -40,7 +40,7 @@ import { BrokenRun } from '../judge/outcomes.ts';
 import { serialRun, soloRun } from '../judge/serial-orders.ts';
 import { actionsOf, needsOf, type Survey } from '../survey/survey.ts';
 import { Excuses } from '../terms/excuse-table.ts';
-import { isRead, isSameStatement } from '../terms/statements.ts';
+import { isSameStatement } from '../terms/statements.ts';
 import type { Advice, TrialResult } from './advice.ts';
 import { retryAfter } from './lock-remedies.ts';
 import { insertsDespiteMatch } from './schema-remedies.ts';
@@ -77,16 +77,14 @@ const errorCodesIn = ({ steps }: Pick<Outcome, 'steps'>): readonly string[] => s
 
 const serializationCodeOf = (step: ServiceStep | undefined) => remediesOf(step?.peer).locks?.serializable?.errorCode;
 
-/** Whether some call has given up after a serialization failure, without repeating a read. Undefined if no call had such a failure. */
+/** Whether some call has given up after a serialization failure, without repeating a statement. Undefined if no call had such a failure. */
 function lacksRetry(experiment: Experiment, outcome: Outcome): boolean | undefined {
   const [{ steps }, calls] = [outcome, callsOfSteps(experiment, outcome)];
   const failures = steps.filter((step) => step.errorCode !== undefined && step.errorCode === serializationCodeOf(step));
   const isRetried = (failure: ServiceStep): boolean => {
-    const own = steps.filter((step) => calls.get(step) === calls.get(failure) && isRead(step));
-    const [earlier, later] = [true, false].map((isEarlier) =>
-      own.filter((step) => steps.indexOf(step) <= steps.indexOf(failure) === isEarlier),
-    );
-    return later?.some((step) => earlier?.some((each) => isSameStatement(each, step))) === true;
+    const own = steps.filter((step) => calls.get(step) === calls.get(failure));
+    const [earlier, later] = [own.slice(0, own.indexOf(failure) + 1), own.slice(own.indexOf(failure) + 1)];
+    return later.some((step) => step.accesses.length > 0 && earlier.some((each) => isSameStatement(each, step)));
   };
   return failures.length === 0 ? undefined : !failures.every(isRetried);
 }

@@ -53,19 +53,17 @@ function commandOf(step: ServiceStep): string {
   return !verb || verb === 'WITH' || (sql !== undefined && mainStatementOf(step) === '') ? 'query' : verb;
 }
 
-/** Such as `the SELECT at server.js:12`, or without a known line `the SELECT on orders`. The file of `previous` is not named again. */
-export function mention(step: ServiceStep, previous?: ServiceStep): string {
+/** Such as `the SELECT at server.js:12`, or without a known line `the SELECT on orders`. */
+export function mention(step: ServiceStep): string {
   const { line } = step;
-  const where = line
-    ? `at ${line.file === previous?.line?.file ? 'line ' : `${line.file}:`}${line.line}`
-    : `${step.kind === 'call' ? 'to' : 'on'} ${subjectOf(step)}`;
+  const where = line ? `at ${line.file}:${line.line}` : `${step.kind === 'call' ? 'to' : 'on'} ${subjectOf(step)}`;
   return `the ${commandOf(step)} ${where}`;
 }
 
 /** Without a line, it quotes the statement if the same words would fit another statement of the path. */
-export function mentionIn(path: readonly ServiceStep[], step: ServiceStep, previous?: ServiceStep): string {
+export function mentionIn(path: readonly ServiceStep[], step: ServiceStep): string {
   const isAmbiguous = !step.line && path.some((each) => shapeOfStep(each) !== shapeOfStep(step) && mention(each) === mention(step));
-  return isAmbiguous ? `\`${step.text}\`` : mention(step, previous);
+  return isAmbiguous ? `\`${step.text}\`` : mention(step);
 }
 
 /** Whether one transaction lasts from the first step to the second. */

@@ -3,13 +3,10 @@ import { posix } from 'node:path';
 import { readText } from '../../../base/node/optional-files.ts';
 import type { ServiceStep } from '../../steps/index.ts';
 import { sqlOf } from '../sql/text.ts';
-import { type Calls, FRAMEWORKS, type Framework, type IsolationLevel } from './table.ts';
+import { type Cell, FRAMEWORKS, type Framework, type IsolationLevel } from './table.ts';
 
 /** What a remedy needs from a framework. With `opensTransaction`, the code has no transaction there yet. */
-export interface Means {
-  readonly call: keyof Calls | { readonly level: IsolationLevel };
-  readonly opensTransaction?: boolean;
-}
+export type Means = { readonly call: Cell | { readonly level: IsolationLevel }; readonly opensTransaction?: boolean };
 
 const MOST_BYTES = 512 * 1024;
 const LANGUAGES: { readonly [each in Framework['language']]: readonly [extension: RegExp, ...manifests: string[]] } = {
@@ -37,8 +34,7 @@ export function frameworkOf(steps: readonly ServiceStep[]): Framework | undefine
   );
   const manifestsOf = ({ language }: Framework): readonly string[] =>
     foldersAbove(file ?? 'file').flatMap((folder) => LANGUAGES[language].slice(1).map((name) => `${folder}/${name}`));
-  const isNamedIn = ({ sign }: Framework, paths: readonly string[]): boolean =>
-    paths.some((path) => sign.test(readText(path, MOST_BYTES) ?? ''));
+  const isNamedIn = ({ sign }: Framework, paths: readonly string[]) => paths.some((path) => sign.test(readText(path, MOST_BYTES) ?? ''));
   const inFile = possible.filter((each) => file !== undefined && isNamedIn(each, [file]));
   const [framework, ...others] = inFile.length > 0 ? inFile : possible.filter((each) => isNamedIn(each, manifestsOf(each)));
   return others.length > 0 ? undefined : framework && { ...framework, ...framework.byStore?.[steps[0]?.peer ?? ''] };
@@ -47,9 +43,8 @@ export function frameworkOf(steps: readonly ServiceStep[]): Framework | undefine
 /** A sentence such as "In Django, add .select_for_update()". Undefined if the framework has no call for the remedy. */
 export function describeCall(framework: Framework, { call, opensTransaction }: Means): string | undefined {
   const { name, transaction, isolation } = framework;
-  if (typeof call !== 'string' && isolation) return `In ${name}, ${isolation(call.level)}.`;
   if (call === 'transaction') return transaction && `In ${name}, use ${transaction}.`;
-  const action = framework[typeof call === 'string' ? call : 'statement'];
+  const action = typeof call === 'string' ? framework[call] : (isolation?.(call.level) ?? framework.statement);
   const around = opensTransaction ? `${call === 'immediate' ? ', and use' : ' inside'} ${transaction}` : '';
   return action && `In ${name}, ${action}${around}.`;
 }

@@ -2,27 +2,13 @@
 
 export type IsolationLevel = 'serializable' | 'repeatable read' | 'read committed';
 
-/** Each cell but `transaction` continues the sentence "In Django, ...". */
-export interface Calls {
-  /** The object of "inside" or "use". */
-  readonly transaction?: string;
-  /** FOR UPDATE. SQLite and MongoDB have no row locks, and never get this remedy. */
-  readonly lock?: string;
-  /** Sends the remedy's own SQL, such as an advisory lock, within a transaction. */
-  readonly statement?: string;
-  /** A unique index on plain columns. */
-  readonly index?: string;
-  /** Runs the remedy's own SQL as a migration. */
-  readonly migration?: string;
-  /** SQLite's BEGIN IMMEDIATE. */
-  readonly immediate?: string;
-  /** An update that the database computes from the stored value. */
-  readonly compute?: string;
-  /** An update with a condition, which tells how many rows it has changed. */
-  readonly condition?: string;
-  /** An insert that does not fail if its key exists. */
-  readonly upsert?: string | undefined;
-}
+/**
+ * `lock` is FOR UPDATE, `index` a unique index on plain columns, and `immediate` SQLite's BEGIN IMMEDIATE. `statement` and `migration`
+ * send the remedy's own SQL. `compute` updates from the stored value, `condition` tells whether a conditional update has changed a row,
+ * and `upsert` inserts unless the key exists. Each cell continues "In Django, ...", but `transaction` follows "inside" or "use".
+ */
+export type Cell = 'transaction' | 'lock' | 'statement' | 'index' | 'migration' | 'immediate' | 'compute' | 'condition' | 'upsert';
+type Calls = { readonly [cell in Cell]?: string | undefined };
 
 export interface Framework extends Calls {
   readonly name: string;
@@ -32,13 +18,11 @@ export interface Framework extends Calls {
   /** Matches the queries that the framework generates, with identifiers in double quotes. Absent for MongoDB. */
   readonly query?: RegExp;
   isolation?(level: IsolationLevel): string;
-  /** The cells that differ for a store. */
   readonly byStore?: { readonly [store: string]: Calls };
 }
 
 const LOWER_CASE_QUERY = /\bselect .*from "/;
 const pascalCase = (level: string): string => level.replace(/(?:^| )(\w)/g, (_, letter: string) => letter.toUpperCase());
-const snakeCase = (level: string): string => level.replace(' ', '_');
 
 // biome-ignore format: a table, with related cells on one line
 export const FRAMEWORKS: readonly Framework[] = [
@@ -56,9 +40,8 @@ export const FRAMEWORKS: readonly Framework[] = [
     upsert: 'use insert().on_conflict_do_nothing()', byStore: { mysql: { upsert: 'use insert().on_duplicate_key_update()' } } },
   { name: 'Active Record', language: 'ruby', sign: /\brails\b|active_?record/i, query: /\bSELECT .*("\w+"\.["*]|COUNT\(\*\) FROM ")/,
     transaction: 'a transaction block', lock: 'add .lock', statement: 'send it with connection.execute()',
-    isolation: (level) => `use transaction(isolation: :${snakeCase(level)})`,
-    index: 'use add_index with unique: true', migration: 'use execute in a migration',
-    immediate: 'set default_transaction_mode: immediate in database.yml (the default since Rails 8)',
+    isolation: (level) => `use transaction(isolation: :${level.replace(' ', '_')})`, index: 'use add_index with unique: true',
+    immediate: 'set default_transaction_mode: immediate in database.yml (sqlite3 1.6.9 or newer)', migration: 'use execute in a migration',
     compute: 'use update_counters()', condition: 'check the count from .where(...).update_all()', upsert: 'use .insert()' },
   { name: 'Eloquent', language: 'php', sign: /laravel|illuminate/i, query: LOWER_CASE_QUERY,
     transaction: 'DB::transaction()', lock: 'add ->lockForUpdate()', statement: 'send it with DB::statement()',
@@ -75,20 +58,19 @@ export const FRAMEWORKS: readonly Framework[] = [
     transaction: 'db.transaction()', lock: "use select() with .for('update')", statement: 'send it with tx.execute()',
     isolation: (level) => `pass { isolationLevel: '${level}' } to db.transaction()`,
     index: 'add uniqueIndex().on(...) to the table', migration: 'add it to a migration from `drizzle-kit generate --custom`',
-    immediate: "give the transaction { behavior: 'immediate' }",
-    compute: 'pass an sql`...` expression to .set()', condition: 'check how many rows .update().where(...) has changed',
+    immediate: "give the transaction { behavior: 'immediate' }", compute: 'pass an sql`...` expression to .set()',
+    condition: 'check how many rows .update().where(...) has changed',
     upsert: 'add .onConflictDoNothing()', byStore: { mysql: { upsert: 'add .onDuplicateKeyUpdate()' } } },
   { name: 'TypeORM', language: 'javascript', sign: /typeorm/, query: /\bSELECT .* FROM ("\w+"\.)?"\w+" "\w+"/,
     transaction: 'dataSource.transaction(), with its manager', lock: "pass lock: { mode: 'pessimistic_write' }",
     statement: 'send it with manager.query()', isolation: (level) => `use dataSource.transaction('${level.toUpperCase()}', ...)`,
     index: 'add @Unique([...]) to the entity', migration: 'use queryRunner.query() in a migration',
-    compute: 'use increment()', condition: 'check `affected` in the result of update()', upsert: 'use insert().orIgnore() of a query builder' },
+    compute: 'use increment()', condition: 'check `affected` of update()', upsert: 'use insert().orIgnore() of a query builder' },
   { name: 'Sequelize', language: 'javascript', sign: /sequelize/i, query: /\bSELECT .* FROM ("\w+"\.)?"\w+" AS "/,
     transaction: 'sequelize.transaction(), and pass that transaction to each call', lock: 'pass lock: true',
-    statement: 'send it with sequelize.query()',
     isolation: (level) => `pass { isolationLevel: '${level.toUpperCase()}' } to sequelize.transaction()`,
     index: 'use queryInterface.addIndex() with unique: true', migration: 'use queryInterface.sequelize.query() in a migration',
-    immediate: "give the transaction { type: 'IMMEDIATE' }",
+    immediate: "give the transaction { type: 'IMMEDIATE' }", statement: 'send it with sequelize.query()',
     compute: 'use increment()', condition: 'check the count from Model.update()', upsert: 'use bulkCreate() with ignoreDuplicates: true' },
   { name: 'Knex', language: 'javascript', sign: /knex/i, query: LOWER_CASE_QUERY,
     transaction: 'knex.transaction()', lock: 'add .forUpdate()', statement: 'send it with trx.raw()',
@@ -100,11 +82,10 @@ export const FRAMEWORKS: readonly Framework[] = [
     compute: 'use updateOne()', condition: 'check matchedCount in the result of updateOne()', upsert: 'use findOneAndUpdate()' },
   { name: 'Hibernate', language: 'java', sign: /hibernate|data.jpa/, query: /\bselect .* from \S+ \w+\d_\d*\b/,
     transaction: 'one transaction (@Transactional)', lock: 'read with LockModeType.PESSIMISTIC_WRITE',
-    statement: 'send it with createNativeQuery()',
-    isolation: (level) => `set hibernate.connection.isolation, or Spring's @Transactional(isolation), to ${snakeCase(level).toUpperCase()}`,
+    isolation: (level) => `set hibernate.connection.isolation, or Spring's @Transactional(isolation), to ${level.toUpperCase()}`,
     index: 'add a @UniqueConstraint to @Table', immediate: 'add transaction_mode=IMMEDIATE to the JDBC URL',
     compute: 'use an HQL update with executeUpdate()', condition: 'check the count from executeUpdate()',
-    upsert: 'use an HQL insert with `on conflict do nothing` (since 6.5)' },
+    upsert: 'use an HQL insert with `on conflict do nothing` (since 6.5)', statement: 'send it with createNativeQuery()' },
   { name: 'GORM', language: 'go', sign: /gorm\.io/, query: /\bSELECT .* FROM "\w+"/,
     transaction: 'db.Transaction()', lock: 'add .Clauses(clause.Locking{Strength: "UPDATE"})', statement: 'send it with tx.Exec()',
     isolation: (level) => `pass &sql.TxOptions{Isolation: sql.Level${pascalCase(level)}} to db.Transaction()`,
