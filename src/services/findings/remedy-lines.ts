@@ -1,6 +1,7 @@
 /** The remedies of a finding as text. */
 import { firstLines, wrap } from '../../verdicts/report/index.ts';
 import type { Remedy } from '../race-search/index.ts';
+import { wholeAdviceOf } from './whole-advice.ts';
 
 const ORDER: readonly Remedy['status'][] = ['works', 'pending', 'not-tried', 'fails'];
 const FAILED_LINES = 2;
@@ -8,31 +9,31 @@ const FAILED_LINES = 2;
 export const sortRemedies = (remedies: readonly Remedy[]): readonly Remedy[] =>
   remedies.toSorted((a, b) => ORDER.indexOf(a.status) - ORDER.indexOf(b.status));
 
-/** Those that work come first. One that is still `pending` counts as not tried. Code and queries are never wrapped. */
+/** The advice, and then the statements that the advice does not quote already. Statements are never wrapped. */
+function adviceLines(remedy: Remedy, width: number, indent: string): readonly string[] {
+  const { status, advice, code } = remedy;
+  const label = `Remedy (${status === 'works' ? 'tried, works' : 'not tried'})`;
+  const lines = wrap(indent, `${label}: ${wholeAdviceOf(remedy)}`, `${indent}  `, width);
+  return [...lines, ...code.filter((line) => !advice.includes(line)).map((line) => `${indent}    ${line}`)];
+}
+
+/** Those that work come first. One that is still `pending` counts as not tried. */
 export function remedyLines(remedies: readonly Remedy[], width: number, indent = ''): readonly string[] {
   const inner = `${indent}  `;
   const paragraph = (text: string): readonly string[] => (text === '' ? [] : wrap(inner, text, inner, width));
-  const verbatim = (line: string): string => `${inner}  ${line}`;
-  return sortRemedies(remedies).flatMap(({ kind, status, advice, code, result, query }) => {
-    if (status === 'fails')
-      return firstLines(wrap(indent, `Not recommended (${kind.replaceAll('-', ' ')}): ${result}`, inner, width), FAILED_LINES, width);
-    return [
-      ...wrap(indent, `Remedy (${status === 'works' ? 'tried, works' : 'not tried'}): ${advice}`, inner, width),
-      ...code.map(verbatim),
-      ...paragraph(result),
-      ...(query === undefined ? [] : [...paragraph('To find the rows that already break it:'), verbatim(query)]),
-    ];
+  return sortRemedies(remedies).flatMap((remedy) => {
+    const { kind, status, result, query } = remedy;
+    const warning = `Not recommended for this race (${kind.replaceAll('-', ' ')}): ${result}`;
+    if (status === 'fails') return firstLines(wrap(indent, warning, inner, width), FAILED_LINES, width);
+    const duplicates = query === undefined ? [] : [...paragraph('To find the rows that already break it:'), `${inner}  ${query}`];
+    return [...adviceLines(remedy, width, indent), ...paragraph(result), ...duplicates];
   });
 }
 
-/** The best remedy, for the short report. Empty if every remedy failed. */
+/** The best remedy, for the short report. Empty if the finding has no remedy. */
 export function bestRemedyLines(remedies: readonly Remedy[], width: number, indent = ''): readonly string[] {
   const [best] = sortRemedies(remedies);
-  if (best === undefined || best.status === 'fails') return [];
-  const { status, advice, inFramework, followUp, code } = best;
-  const text = [advice, inFramework, followUp].filter((sentence) => sentence !== undefined).join(' ');
-  return [
-    ...wrap(indent, `Remedy (${status === 'works' ? 'tried, works' : 'not tried'}): ${text}`, `${indent}  `, width),
-    ...(inFramework === undefined ? code.map((line) => `${indent}    ${line}`) : []),
-  ];
+  if (best === undefined) return [];
+  if (best.status !== 'fails') return adviceLines(best, width, indent);
+  return wrap(indent, 'No tried remedy works (see --verbose). Change the code so that these steps cannot overlap.', `${indent}  `, width);
 }
