@@ -26,6 +26,8 @@ const nftables: Requirement = { binary: 'nft', paths: ['/usr/sbin'], package: 'n
 /** For the services in Python and PHP that run on real processes. */
 export const django: Requirement = { binary: 'django-admin', package: 'python3-django' };
 const psycopg2: Requirement = { binary: 'psycopg2', paths: ['/usr/lib/python3/dist-packages'], package: 'python3-psycopg2' };
+const sqlalchemy: Requirement = { ...psycopg2, binary: 'sqlalchemy', package: 'python3-sqlalchemy' };
+const aiosqlite: Requirement = { ...psycopg2, binary: 'aiosqlite', package: 'python3-aiosqlite' };
 export const gunicorn: Requirement = { binary: 'gunicorn', package: 'gunicorn' };
 export const php: Requirement = { binary: 'php', package: 'php-cli' };
 const phpPostgres: Requirement = { binary: 'pdo_pgsql.so', paths: ['/usr/lib/php/*'], package: 'php-pgsql' };
@@ -46,7 +48,8 @@ function missingFromDebian(): Missing[] {
     .filter(({ missing }) => missing.length > 0)
     .map(({ system, missing }) => ({ name: system, packages: [...new Set(missing.map((requirement) => requirement.package))] }));
   const others = { browser, clocks, promtool, patroni, pgbouncer, etcdctl, mariadbd, nftables, 'clang-format': clangFormat };
-  for (const [name, requirement] of Object.entries({ ...others, mariadbDump, django, psycopg2, gunicorn, php, phpMysql, phpPostgres }))
+  const python = { django, psycopg2, sqlalchemy, aiosqlite, gunicorn };
+  for (const [name, requirement] of Object.entries({ ...others, ...python, mariadbDump, php, phpMysql, phpPostgres }))
     if (findBinary(requirement) === null) lacking.push({ name, packages: [requirement.package] });
   return lacking;
 }

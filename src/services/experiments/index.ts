@@ -49,13 +49,13 @@ export {
   type Work,
 } from './runner.ts';
 export { Group } from './schedules.ts';
-export { type Position, type SourceFrame, SourcePlaces } from './source-places.ts';
+export { isInPackage, type Position, type SourceFrame, SourcePlaces } from './source-places.ts';
 export type { GatedClient, GroupResult, RecordedRequest, Stage } from './stage.ts';
 export { LOGIN_ADVICE, Logins } from './state/logins.ts';
 export { snapshotState } from './state/state-snapshot.ts';
 export { resetState, StubWrites } from './state/test-state.ts';
 export { type Sender, StepControl, type StepEffect, signaturesOf } from './step-control.ts';
-export { chooseFrames, type TracedStatement, type TracedStep, withLines } from './step-lines.ts';
+export { CARRIERS, chooseFrames, selectCallers, type TracedStatement, type TracedStep, withLines } from './step-lines.ts';
 export { StoredCode } from './stored-code.ts';
 export type { Edit, RequestOptions, Rival, RivalSender, SentField, Variation } from './variation.ts';
 export { countWorthwhileWorkers } from './worker-count.ts';

@@ -3,13 +3,15 @@ import { existsSync, readFileSync } from 'node:fs';
 import { SourceMap } from 'node:module';
 import { dirname, join, relative, resolve, sep } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { percentDecode } from '../../base/core/index.ts';
+import { getOrCreate, percentDecode } from '../../base/core/index.ts';
 import type { SourceLine } from '../steps/index.ts';
 
 export interface Position {
   readonly path: string;
   readonly line: number;
   readonly column: number;
+  /** For a script that was compiled in memory: a file with its `sourceMappingURL` comment. */
+  readonly mapLink?: string;
 }
 
 /** A frame of a stack, in the source. */
@@ -22,14 +24,22 @@ export interface SourceFrame extends SourceLine {
 /** Longer lines are generated. They are left out and not cut, because a redactor would miss half of a secret. */
 const LONGEST_CODE = 240;
 const CALL_LINES = 4;
+/** A quoted statement takes further lines until it has this length. */
+const QUOTE_LENGTH = 60;
+/** A build may bundle the output of another build, as SvelteKit's adapters do. */
+const MOST_MAPS = 3;
+const BUILD_FOLDER = /^(?:(?!src\/)[^/]+\/)*(?:\.[^./][^/]*|dist|build|out)\/.*\.[cm]?js$/;
+/** A comment with which a bundler begins a package, or webpack's loader of modules. */
+const BUNDLE = /^\/\/(?:#region)? \S*node_modules\/\S+$|__webpack_require__\(/;
+const PACKAGE_FOLDER = /^.*(?=(?:node_modules|(?:site|dist)-packages)[\\/])/;
 /** `next build` copies its chunks into this folder, and leaves their maps behind. */
 const STANDALONE = /([\\/][^\\/]+)[\\/]standalone(?:[\\/].*)?\1(?=[\\/])/;
 /** What bundlers put before a path that is relative to the project. */
 const BUNDLER_PREFIX = /^(?:webpack:\/\/(?:.*?\/(?=\.\.?\/)|[^/]*\/)|turbopack:\/\/\/?\[project\]\/)/;
 
 /** The map of a built file, and the folder that its sources are relative to. */
-function builtMap(path: string): { readonly text: string; readonly folder: string } | null {
-  const url = Array.from(readFileSync(path, 'utf8').matchAll(/^\/\/# sourceMappingURL=(\S+)\s*$/gm)).at(-1)?.[1];
+function builtMap(path: string, mapLink = path): { readonly text: string; readonly folder: string } | null {
+  const url = Array.from(readFileSync(mapLink, 'utf8').matchAll(/^\/\/# sourceMappingURL=(\S+)\s*$/gm)).at(-1)?.[1];
   if (url?.startsWith('data:')) return { text: Buffer.from(url.slice(url.indexOf(',') + 1), 'base64').toString(), folder: dirname(path) };
   if (url === undefined) return null;
   const beside = [url, percentDecode(url)].map((name) => resolve(dirname(path), name));
@@ -46,15 +56,40 @@ function pathOfSource(source: string, folder: string): string {
   return resolve(inProject);
 }
 
+export const isInPackage = (path: string): boolean => PACKAGE_FOLDER.test(path);
+
 function shownPath(path: string): string {
   const inside = relative(process.cwd(), path);
-  const inPackage = path.lastIndexOf(`node_modules${sep}`);
-  return (inPackage >= 0 ? path.slice(inPackage) : inside.startsWith('..') ? path : inside).replaceAll(sep, '/');
+  const shown = isInPackage(path) ? path.replace(PACKAGE_FOLDER, '') : inside.startsWith('..') ? path : inside;
+  return shown.replaceAll(sep, '/');
 }
 
 const printable = (text: string): string => text.replace(/[\p{Cc}\p{Bidi_Control}]/gu, ' ').trim();
 
+/** The index of the line at which a chain of calls begins, for a line such as `.where(...)` or `).exec();`. */
+function startOfChain(lines: readonly string[], index: number): number {
+  const indentOf = (text = ''): number => text.search(/\S|$/);
+  const continues = (text = ''): boolean => /^\s*(\??\.\w|[)\]}]+\s*\.\w|[\]}]*\)|\/\/|#|$)/.test(text);
+  if (!continues(lines[index])) return index;
+  const start = lines.findLastIndex((text, i) => i < index && indentOf(text) <= indentOf(lines[index]) && !continues(text));
+  return start < 0 ? index : start;
+}
+
+/** Joins a first line such as `await db` with the next lines, which say what the statement does. */
+function quoteStatement(lines: readonly string[], start: number): string | null {
+  let code = printable(lines[start] ?? '');
+  for (const text of lines.slice(start + 1, start + CALL_LINES).map(printable)) {
+    const isChained = /^\??\.\w/.test(text);
+    if (code.length >= QUOTE_LENGTH || code.length + text.length >= LONGEST_CODE || !(isChained || /[(`]$/.test(code))) break;
+    code += text;
+  }
+  return code === '' || code.length > LONGEST_CODE ? null : code;
+}
+
 export class SourcePlaces {
+  /** The built files whose frames `callersOf` has left out, because they have no source map. */
+  readonly unmappedFiles = new Set<string>();
+  readonly #isBuilt = new Map<string, boolean>();
   /** `folder` is null for a TypeScript file, which is its own source. */
   readonly #maps = new Map<string, { readonly map: SourceMap; readonly folder: string | null } | null>();
   readonly #lines = new Map<string, readonly string[]>();
@@ -65,17 +100,17 @@ export class SourcePlaces {
     this.#mapOfTypeScript = mapOfTypeScript;
   }
 
-  #mapOf(path: string) {
-    if (!this.#maps.has(path)) {
+  #mapOf({ path, mapLink }: Position) {
+    return getOrCreate(this.#maps, mapLink ?? path, () => {
       try {
-        const found = /\.([cm]?ts|[jt]sx)$/.test(path) ? { text: this.#mapOfTypeScript(path), folder: null } : builtMap(path);
-        this.#maps.set(path, found?.text ? { map: new SourceMap(JSON.parse(found.text)), folder: found.folder } : null);
+        const isSource = mapLink === undefined && /\.([cm]?ts|[jt]sx)$/.test(path);
+        const found = isSource ? { text: this.#mapOfTypeScript(path), folder: null } : builtMap(path, mapLink);
+        return found?.text ? { map: new SourceMap(JSON.parse(found.text)), folder: found.folder } : null;
       } catch {
-        // A file that is gone, or a map that is broken. The line of the file that ran is still right.
-        this.#maps.set(path, null);
+        // A file that is gone, or a map that is broken.
+        return null;
       }
-    }
-    return this.#maps.get(path) ?? null;
+    });
   }
 
   #linesOf(path: string): readonly string[] {
@@ -89,40 +124,60 @@ export class SourcePlaces {
     return this.#lines.get(path) ?? [];
   }
 
-  #originalOf(position: Position): Position {
-    const { path, line, column } = position;
-    const found = path.includes('node_modules') ? null : this.#mapOf(path);
-    const entry = found?.map.findEntry(line - 1, column - 1);
-    if (found === null || entry === undefined || !('originalSource' in entry) || typeof entry.originalSource !== 'string') return position;
+  /** Null for code that the compiler has added, and for a package whose mappings the bundler has removed. */
+  #originalOf(position: Position, mapsLeft = MOST_MAPS): Position | null {
+    const { path, line, column, mapLink } = position;
+    const found = mapsLeft === 0 || (isInPackage(path) && mapLink === undefined) ? null : this.#mapOf(position);
+    if (found === null) return position;
+    const entry = found.map.findEntry(line - 1, column - 1);
+    if (!('originalSource' in entry) || typeof entry.originalSource !== 'string' || entry.generatedLine !== line - 1) return null;
+    const source = found.folder === null ? path : pathOfSource(entry.originalSource, found.folder);
+    const original = { path: source, line: entry.originalLine + 1, column: entry.originalColumn + 1 };
+    return source === path ? original : this.#originalOf(original, mapsLeft - 1);
+  }
+
+  #frameOf({ path, line, column }: Position): SourceFrame {
+    const all = this.#linesOf(path);
+    const lines = all.slice(line - 1, line - 1 + CALL_LINES);
+    const last = lines.findIndex((text) => !/[(,`]\s*$/.test(text));
+    const call = lines.slice(0, last < 0 ? CALL_LINES : last + 1).join(' ');
+    const start = line > all.length ? line - 1 : startOfChain(all, line - 1);
     return {
-      path: found.folder === null ? path : pathOfSource(entry.originalSource, found.folder),
-      line: entry.originalLine + 1,
-      column: entry.originalColumn + 1,
+      file: printable(shownPath(path)),
+      line: start + 1,
+      column,
+      code: quoteStatement(all, start),
+      call: call.slice(column - 1, column - 1 + LONGEST_CODE),
     };
   }
 
   /** As `path:line`. */
   describe(position: Position): string {
-    const { path, line } = this.#originalOf(position);
+    const { path, line } = this.#originalOf(position) ?? position;
     return `${shownPath(path)}:${line}`;
   }
 
   /** Leaves out the frames of packages, also of those in a bundle. */
   framesOf(stack: readonly Position[]): readonly SourceFrame[] {
+    const originals = stack.flatMap((position) => this.#originalOf(position) ?? []);
+    return originals.filter(({ path }) => !isInPackage(path)).map((position) => this.#frameOf(position));
+  }
+
+  /** Includes packages. Leaves out built files without a map, where the code of libraries looks like the service's own. */
+  callersOf(stack: readonly Position[]): readonly SourceFrame[] {
     return stack.flatMap((position) => {
-      const { path, line, column } = this.#originalOf(position);
-      if (path.includes(`node_modules${sep}`)) return [];
-      const lines = this.#linesOf(path).slice(line - 1, line - 1 + CALL_LINES);
-      const code = printable(lines[0] ?? '');
-      const last = lines.findIndex((text) => !/[(,`]\s*$/.test(text));
-      const call = lines.slice(0, last < 0 ? CALL_LINES : last + 1).join(' ');
-      return {
-        file: printable(shownPath(path)),
-        line,
-        column,
-        code: code === '' || code.length > LONGEST_CODE ? null : code,
-        call: call.slice(column - 1, column - 1 + LONGEST_CODE),
-      };
+      const original = this.#originalOf(position);
+      if (original === null) return [];
+      const { path } = original;
+      const isBuilt = getOrCreate(this.#isBuilt, path, () => !isInPackage(path) && this.#looksBuilt(path));
+      if (isBuilt) this.unmappedFiles.add(shownPath(path));
+      return isBuilt || this.#linesOf(path).length === 0 ? [] : this.#frameOf(original);
     });
+  }
+
+  #looksBuilt(path: string): boolean {
+    const lines = /\.[cm]?js$/.test(path) ? this.#linesOf(path) : [];
+    const isMinified = lines.reduce((sum, text) => sum + text.length, 0) > lines.length * 2 * LONGEST_CODE;
+    return lines.length > 0 && (isMinified || BUILD_FOLDER.test(relative('.', path)) || lines.some((text) => BUNDLE.test(text)));
   }
 }

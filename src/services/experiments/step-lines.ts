@@ -6,15 +6,16 @@
  *    Its other frames are skipped too, unless the file also has queries of its own, which name their tables.
  * 3. A helper may have only one caller in a run. So of the next frames, the one that spells out the statement is preferred.
  * 4. A helper spells out BEGIN and COMMIT itself. They get the first frame in a file that has the line of another statement.
+ * 5. The handler of a package is where the stacks of two statements part, seen from the outside.
  */
 import { groupBy } from '../../base/core/index.ts';
 import type { Aim, ServiceStep } from '../steps/index.ts';
 import type { Outcome } from './experiment.ts';
-import type { SourceFrame } from './source-places.ts';
+import { isInPackage, type SourceFrame } from './source-places.ts';
 
 export interface TracedStep {
   readonly step: ServiceStep;
-  /** The frames of the service's own code, the innermost first. */
+  /** As `selectCallers` returns them. */
   readonly stack: readonly SourceFrame[];
 }
 
@@ -39,6 +40,23 @@ interface CallPath {
 const MOST_HELPER_FRAMES = 3;
 /** A string literal up to its first placeholder. Shorter ones match by chance. */
 const LITERAL = /(?<=['"`}])[^'"`$?%{]{6,40}/g;
+/** Packages that only carry statements. */
+export const CARRIERS =
+  /(^|[\\/])(node_modules|\w+-packages)[\\/](pg(-(?!boss)[\w-]+)?|postgres|mysql2?|mongo(db|ose)|ioredis|redis|@redis|undici|kysely|knex|tarn|drizzle-orm|[@.]prisma|sequelize|typeorm|@mikro-orm|sqlalchemy|@opentelemetry|@sentry)[\\/]|adapter|[\\/](db|instrumentation|context)[\\/]/;
+/** The line of a logger or a decorator, which calls the function that it wraps. */
+const WRAPPER = /\.(apply|call)\((this|target)\b|Reflect\.apply\(|(?<![.\w])(\w+\((\.\.\.|\*)args\b|(next|query)\((args|params)\))/;
+/** A call that passes the request on, as `next()` and `auth.handler(toWebRequest(event))` do. */
+const HANDOVER =
+  /^[^(]*((?<![.\w])next\(\)|([hH]andler?|call_next|get_response|resolve|\bapp)\((\w+\(|\{ ?)?(req|request|event|scope|c\.req\.raw)\s*[,)}])/;
+
+/** Returns the service's own frames, the innermost first, or those of packages if the service leaves the request to a package. */
+export function selectCallers(frames: readonly SourceFrame[]): readonly SourceFrame[] {
+  const callers = frames.filter(({ code }) => !WRAPPER.test(code ?? ''));
+  const handover = callers.findIndex(({ file, call }) => !isInPackage(file) && HANDOVER.test(call));
+  const inHandler = handover < 0 ? callers : callers.slice(0, handover);
+  const own = inHandler.filter(({ file }) => !isInPackage(file));
+  return own.length > 0 ? own : inHandler;
+}
 
 const positionsOf = (stack: TracedStep['stack']): readonly string[] => stack.map(({ file, line, column }) => `${file}:${line}:${column}`);
 const keyOf = ({ signature, occurrence }: Aim): string => `${occurrence} ${signature}`;
@@ -77,8 +95,26 @@ function findWrapperFiles(paths: readonly CallPath[]): ReadonlySet<string> {
   return new Set(files.filter((file) => !withQueries.has(file)));
 }
 
-/** One frame for each statement. Undefined if its stack is empty. */
+/** Undefined unless a function in a package sends this statement from one line, and another statement from another line. */
+function findInPackage({ stack, shape }: TracedStatement, others: readonly TracedStatement[]): SourceFrame | undefined {
+  const outermostOnlyIn = (own: TracedStep['stack'], other: TracedStep['stack']): SourceFrame | undefined =>
+    own.findLast((frame) => !other.some(({ file, line }) => file === frame.file && line === frame.line));
+  const forks = others.flatMap((other) => {
+    const fork = other.shape === shape ? undefined : outermostOnlyIn(stack, other.stack);
+    return fork?.file === outermostOnlyIn(other.stack, stack)?.file ? [fork] : [];
+  });
+  return stack.find((frame) => forks.includes(frame) && !CARRIERS.test(frame.file));
+}
+
+/** One frame for each statement. Undefined if no frame is known to be right. */
 export function chooseFrames(statements: readonly TracedStatement[]): readonly (SourceFrame | undefined)[] {
+  const ofPackages = statements.filter(({ stack }) => isInPackage(stack[0]?.file ?? ''));
+  const others = [...new Map(ofPackages.map((each) => [`${each.shape} ${positionsOf(each.stack)}`, each])).values()];
+  const ownFrames = chooseOwnFrames(statements.map((each) => (ofPackages.includes(each) ? { ...each, stack: [] } : each)));
+  return statements.map((each, i) => (ofPackages.includes(each) ? findInPackage(each, others) : ownFrames[i]));
+}
+
+function chooseOwnFrames(statements: readonly TracedStatement[]): readonly (SourceFrame | undefined)[] {
   const ofData = statements.filter(({ role }) => role !== 'control');
   const paths = Array.from(groupBy(ofData, ({ stack }) => positionsOf(stack).join()).values(), (members) => ({
     members,

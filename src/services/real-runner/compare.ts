@@ -7,6 +7,7 @@ import { compareInSessions } from './parallel/compare-in-sessions.ts';
 import type { RealFinding, RealResult, SearchOptions, TimelineStep } from './results.ts';
 import { RealRunner } from './run/runner.ts';
 import type { Session } from './run/session.ts';
+import { explainMissingLines } from './sources/missing-lines.ts';
 
 /** The time reserved to confirm one finding after a restart, and once more for experiments that are still running. */
 const CONFIRMATION_MS = 3000;
@@ -35,14 +36,6 @@ function timelineOf(
     }));
 }
 
-/** Undefined unless a service needs the C library for its lines, and lacks it. Without the fence, any service may need it. */
-function explainMissingLines({ deployment }: Session): string | undefined {
-  const affected = deployment.instances.find(
-    ({ sources, machine }) => sources.libraryProblem !== null && machine.view?.hasLoaded(/\/(lib)?(php|ruby|jvm)[^/]*$/m) !== false,
-  );
-  return affected && `PHP, Ruby and Java get no source lines, because ${affected.sources.libraryProblem}.`;
-}
-
 export async function compare(
   session: Session,
   runner: ComparedRunner,
@@ -68,8 +61,10 @@ export async function compare(
     if (beforeTrials !== undefined) return { ...beforeTrials, findings: result.findings.map(withRun), remedyExperiments };
     const { sqliteGaps } = session.fileReview;
     const seesNoData = sqliteGaps.size > 0 && program.databases.length === 0 && !deployment.sqlite.isCompared;
+    const lacksLines = result.findings.some(({ cause }) => cause?.statements.some(({ source }) => source === null));
     return {
       ...result,
+      notes: [...result.notes, ...(lacksLines ? [explainMissingLines(deployment.instances, program.services)] : [])],
       findings: result.findings.map(withRun),
       // Data that is not compared explains the other gaps.
       gaps: [...new Set([...sqliteGaps, ...(seesNoData ? [] : result.gaps), ...limits.gaps])],
@@ -80,7 +75,6 @@ export async function compare(
   };
   // A `check` is not run here, so it cannot make up for operations without effects.
   const compared = { ...program, recorded, check: undefined, compare: true, comparesRedelivery: program.atLeastOnce.length > 0 };
-  let missingLines = explainMissingLines(session);
   const comparison: Comparison = new Comparison(compared, runner, {
     ...options,
     // Without a database, no statement shows a candidate. A service may open SQLite only with its first request.
@@ -88,12 +82,7 @@ export async function compare(
       return options.quick && (program.databases.length > 0 || deployment.sqlite.isCompared);
     },
     isTimeShort: (count) => (options.timeLeftMs?.() ?? Number.POSITIVE_INFINITY) < 2 * session.launchMs + (count + 1) * CONFIRMATION_MS,
-    onFinding: (finding) => {
-      options.onFinding?.(withRun(finding), resultNow());
-      if (missingLines === undefined || !finding.cause?.statements.every(({ source }) => source === null)) return;
-      options.onNotice?.(missingLines);
-      missingLines = undefined;
-    },
+    onFinding: (finding) => options.onFinding?.(withRun(finding), resultNow()),
   });
   const goesOn = (): boolean =>
     !(options.shrinkForSqlite && deployment.sqlite.isCompared) && options.onProgress?.(comparison.coverage) !== false;

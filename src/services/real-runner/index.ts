@@ -36,4 +36,5 @@ export type {
 export { complaintIn } from './run/output.ts';
 export { describeRefusal, serverAtPort } from './run/refused-connections.ts';
 export { searchProcesses } from './search.ts';
+export { adviseOnSourceMaps } from './sources/missing-lines.ts';
 export { tryOperationsOnProcesses, tryProcesses } from './trial.ts';

@@ -1,7 +1,11 @@
 /**
  * The script that every Node.js process of a service loads first. While a marker file exists, it notes for each write to a socket
- * and each statement of SQLite which lines of the project have led to it. Otherwise it does nothing.
+ * and each statement of SQLite which calls have led to it. Otherwise it does nothing.
+ *
+ * Each asynchronous resource keeps the stack that has created it, and a link to the resource that was running then. The callers of a
+ * write are the frames along those links. Only the newest frame of a function counts, because older ones are its earlier statements.
  */
+import type { Position } from '../../experiments/index.ts';
 import { TRACED_BYTES } from './write-log.ts';
 
 /** Wraps the methods of `node:sqlite`, better-sqlite3 and sqlite3. Returns the function that does so for the first. Part of the script. */
@@ -40,43 +44,102 @@ function wrapSqlite(load: NodeJS.Require, note: (sql: unknown) => void): () => v
   };
 }
 
+/** Returns a function that gives the position of a frame, or null if its line would be wrong. Part of the script. */
+function createLocator(load: NodeJS.Require, folder: string): (site: NodeJS.CallSite) => Position | null {
+  const fs = load('fs') as typeof import('node:fs');
+  const parsed = new Map<string, import('node:inspector').Debugger.ScriptParsedEventDataType>();
+  const files = new Map<string, Pick<Position, 'path' | 'mapLink'> | null>();
+  const pathOf = (name: string): string => (name.startsWith('file:') ? load('url').fileURLToPath(name) : load('path').resolve(name));
+  const listScripts = (): void => {
+    const session = new (load('inspector') as typeof import('node:inspector')).Session();
+    session.connect();
+    session.on('Debugger.scriptParsed', ({ params }) => parsed.set(params.hash, params).set(params.url.replace('file://', ''), params));
+    session.post('Debugger.enable');
+    session.disconnect();
+  };
+  const isAsOnDisk = (path: string, hash: string): boolean =>
+    hash === ''
+      ? /\.[cm]?js$/.test(path)
+      : hash ===
+        load('crypto')
+          .createHash('sha256')
+          .update(fs.readFileSync(path, 'utf8').replace(/^\ufeff/, ''))
+          .digest('hex');
+  const findFile = (path: string, hash: string, isEval: boolean): Pick<Position, 'path' | 'mapLink'> | null => {
+    if (!isEval && (path.includes('node_modules') || (fs.existsSync(path) && isAsOnDisk(path, hash)))) return { path };
+    // A loader or a development server has compiled the script in memory, so only V8 has its source map.
+    if (!parsed.has(hash || path)) listScripts();
+    const { sourceMapURL = '', hasSourceURL = false } = parsed.get(hash || path) || {};
+    // Node.js adds a source URL when it strips types, which keeps the positions.
+    if (!sourceMapURL.startsWith('data:')) return hasSourceURL && !isEval ? { path } : null;
+    const mapLink = `${folder}/${hash || `${process.pid}-${files.size}`}.link`;
+    fs.writeFileSync(mapLink, `//# sourceMappingURL=${sourceMapURL}`);
+    return { path, mapLink };
+  };
+  return (site) => {
+    const name = site.getScriptNameOrSourceURL() || '';
+    if (!name.includes('/') || /^(node:|internal\/)/.test(name) || name.startsWith(folder)) return null;
+    const hash = site.getScriptHash ? site.getScriptHash() : '';
+    if (!files.has(hash + name)) files.set(hash + name, findFile(pathOf(name), hash, site.isEval()));
+    const file = files.get(hash + name);
+    return file ? { ...file, line: Number(site.getLineNumber()), column: Number(site.getColumnNumber()) } : null;
+  };
+}
+
+interface Origin {
+  readonly sites: readonly NodeJS.CallSite[];
+  readonly parent: Origin | undefined;
+}
+
+/** The innermost frame comes first. Part of the script. */
+function listCallers(origin: Origin): readonly NodeJS.CallSite[] {
+  const [mostOrigins, mostFrames] = [500, 300];
+  const newest = new Map<string, NodeJS.CallSite>();
+  for (let at: Origin | undefined = origin, count = 0; at && count < mostOrigins; at = at.parent, count++)
+    for (const site of at.sites) {
+      // A frame that only awaits the running code does not say which of its calls that code belongs to.
+      if (site.isAsync() && at.parent) break;
+      const id = `${site.getScriptNameOrSourceURL()}:${site.getEnclosingLineNumber()}:${site.getEnclosingColumnNumber()}`;
+      if (!newest.has(id)) newest.set(id, site);
+    }
+  // A method `then` only runs the query that its caller has built.
+  return [...newest.values()].filter((site) => !/(^|\.)then$/.test(site.getFunctionName() || '')).slice(0, mostFrames);
+}
+
+const HELPERS = { wrapSqlite, createLocator, listCallers };
+
 /** Its text is the script, so it uses nothing of this module, and nothing that an old Node.js lacks. */
-function preload(load: NodeJS.Require, wrap: typeof wrapSqlite, folder: string, marker: string, log: string, tracedBytes: number): void {
+function preload(load: NodeJS.Require, helpers: typeof HELPERS, folder: string, marker: string, log: string, tracedBytes: number): void {
   const fs = load('fs') as typeof import('node:fs');
   const hooks = load('async_hooks') as typeof import('node:async_hooks');
   const { prototype } = (load('net') as typeof import('node:net')).Socket;
-  const origins = new WeakMap<object, readonly string[]>();
+  const locate = helpers.createLocator(load, folder);
+  let origins = new WeakMap<object, Origin>();
   let isTracing = false;
-  // The name of a function may look like a path, as `POST /orders` does.
-  const placeIn = (line: string): string =>
-    line.replace(line.endsWith(')') ? /^.*? \(((?:file:\/\/)?\/.*)\)$/ : /^.*? ((?:file:\/\/)?\/.*)$/, '$1');
-  const currentOrigin = (): readonly string[] => {
-    const { stackTraceLimit } = Error;
+  const currentOrigin = (): Origin => {
+    const { stackTraceLimit, prepareStackTrace } = Error;
     Error.stackTraceLimit = 60;
-    const lines = String(new Error().stack).split('\n');
+    Error.prepareStackTrace = (_error, sites) => sites;
+    const sites: unknown = new Error().stack;
     Error.stackTraceLimit = stackTraceLimit;
-    const own = lines.filter(
-      (line) => /[ (](file:\/\/)?\/.*:\d+:\d+\)?$/.test(line) && !line.includes('node_modules') && !line.includes(folder),
-    );
-    const inherited = origins.get(hooks.executionAsyncResource()) || [];
-    // A frame that only awaits the running code does not say which of its calls that code belongs to.
-    const isOnStack = own.some((line) => !line.includes('at async '));
-    return isOnStack || inherited.length === 0 ? own.map(placeIn) : inherited;
+    Error.prepareStackTrace = prepareStackTrace;
+    return { sites: Array.isArray(sites) ? sites : [], parent: origins.get(hooks.executionAsyncResource()) };
   };
   const hook = hooks.createHook({ init: (_id, _type, _trigger, resource) => void origins.set(resource, currentOrigin()) });
   const note = (data: unknown, handle?: object): void => {
     if (!isTracing || !(typeof data === 'string' || data instanceof Uint8Array)) return;
-    const frames = currentOrigin();
+    const origin = currentOrigin();
     // What a driver sends when the answer arrives belongs to the same call.
-    if (handle) origins.set(handle, frames);
+    if (handle) origins.set(handle, origin);
     const text = Buffer.from(data.slice(0, tracedBytes)).toString('latin1', 0, tracedBytes);
     try {
+      const frames = helpers.listCallers(origin).flatMap((site) => locate(site) || []);
       fs.appendFileSync(log, `${JSON.stringify({ text, frames })}\n`);
     } catch {
       // The step then has no line.
     }
   };
-  const wrapBuiltInSqlite = wrap(load, note);
+  const wrapBuiltInSqlite = helpers.wrapSqlite(load, note);
   const write = prototype.write as (...args: unknown[]) => boolean;
   prototype.write = function (this: { readonly _handle?: object }, ...args: unknown[]): boolean {
     note(args[0], this._handle);
@@ -87,6 +150,7 @@ function preload(load: NodeJS.Require, wrap: typeof wrapSqlite, folder: string, 
     if (isTracing) wrapBuiltInSqlite();
     if (isTracing) hook.enable();
     else hook.disable();
+    if (!isTracing) origins = new WeakMap();
   };
   try {
     fs.watch(marker.replace(/\/[^/]*$/, ''), { persistent: false }, update).on('error', () => undefined);
@@ -97,5 +161,7 @@ function preload(load: NodeJS.Require, wrap: typeof wrapSqlite, folder: string, 
 }
 
 /** `marker` has a folder of its own below `folder`. */
-export const preloadScript = (folder: string, marker: string, log: string): string =>
-  `(${preload})(require, ${wrapSqlite}, ...${JSON.stringify([folder, marker, log, TRACED_BYTES])});\n`;
+export function preloadScript(folder: string, marker: string, log: string): string {
+  const helpers = Object.entries(HELPERS).map(([name, helper]) => `${name}: ${helper}`);
+  return `(${preload})(require, { ${helpers.join()} }, ...${JSON.stringify([folder, marker, log, TRACED_BYTES])});\n`;
+}

@@ -8,31 +8,75 @@ import { TRACED_BYTES } from './write-log.ts';
 const SCRIPT = `import os, sys
 
 def _install(folder, marker, log, traced_bytes):
+    from contextvars import ContextVar
     from importlib.machinery import PathFinder, SourceFileLoader
 
-    # The class, its method, and the position of the argument with the text.
-    senders = {
-        'django.db.backends.utils': ('CursorWrapper', 'execute', 1),
-        'sqlalchemy.engine.default': ('DefaultDialect', 'do_execute', 2),
-        'pymysql.cursors': ('Cursor', 'execute', 1),
-        'http.client': ('HTTPConnection', 'send', 1),
-    }
-    foreign = (folder, os.path.dirname(os.__file__) + os.sep, '<')
+    # The frames of the code that has started the running task.
+    inherited = ContextVar('lightcone_callers', default=[])
+    standard = os.path.dirname(os.__file__) + os.sep
+    event_loop = (standard + 'asyncio/events.py', standard + 'asyncio/runners.py')
+
+    def list_callers():
+        frames, frame = [], sys._getframe()
+        # Async SQLAlchemy runs each call in a greenlet, whose parent has the frames of the awaiting coroutines.
+        parent = sys.modules['greenlet'].getcurrent().parent if 'greenlet' in sys.modules else None
+        while frame is not None and frame.f_code.co_filename not in event_loop:
+            path = frame.f_code.co_filename
+            if frame.f_code.co_name == 'run_for_callers':
+                return frames + frame.f_locals['callers']
+            if path.endswith('.py') and ('-packages/' in path or not path.startswith((folder, standard))):
+                frames.append({'path': os.path.abspath(path), 'line': frame.f_lineno, 'column': 1})
+            frame = frame.f_back
+            if frame is None and parent is not None:
+                frame, parent = parent.gr_frame, None
+        return (frames + inherited.get())[:300]
+
+    def with_callers(function):
+        callers = list_callers()
+
+        def run_for_callers(*args, **named):
+            token = inherited.set(callers)
+            try:
+                return function(*args, **named)
+            finally:
+                inherited.reset(token)
+
+        return run_for_callers
 
     def note(text):
         import json
-        frames, frame = [], sys._getframe()
-        while frame is not None:
-            path = frame.f_code.co_filename
-            if not path.startswith(foreign) and '/site-packages/' not in path and '/dist-packages/' not in path and path.endswith('.py'):
-                frames.append('%s:%d:1' % (os.path.abspath(path), frame.f_lineno))
-            frame = frame.f_back
         # A statement is sent as it is only up to its first placeholder.
         sent = text.split('%')[0].encode() if isinstance(text, str) else text
         with open(log, 'a') as file:
-            file.write(json.dumps({'text': sent[:traced_bytes].decode('latin1'), 'frames': frames}) + '\\n')
+            file.write(json.dumps({'text': sent[:traced_bytes].decode('latin1'), 'frames': list_callers()}) + '\\n')
 
-    def wrap(owner, name, position):
+    # Each of these three gets a traced call, and returns the function and the arguments to call.
+    def sends(position):
+        def prepare(original, args):
+            note(args[position])
+            return original, args
+
+        return prepare
+
+    def starts_task(original, args):
+        return with_callers(original), args
+
+    def runs_in_thread(original, args):
+        return original, (args[0], with_callers(args[1])) + args[2:]
+
+    # For each module: the class, its methods, and what they do.
+    hooks = {
+        'django.db.backends.utils': ('CursorWrapper', ['execute'], sends(1)),
+        'sqlalchemy.engine.default': ('DefaultDialect', ['do_execute', 'do_executemany'], sends(2)),
+        'pymysql.cursors': ('Cursor', ['execute'], sends(1)),
+        'asyncpg.connection': ('Connection', ['execute', '_execute'], sends(1)),
+        'http.client': ('HTTPConnection', ['send'], sends(1)),
+        'asyncio.tasks': (None, ['create_task'], starts_task),
+        'concurrent.futures.thread': ('ThreadPoolExecutor', ['submit'], runs_in_thread),
+        'aiosqlite.core': ('Connection', ['_execute'], runs_in_thread),
+    }
+
+    def wrap(owner, name, prepare):
         import functools
         original = getattr(owner, name, None)
         if original is None:
@@ -40,12 +84,13 @@ def _install(folder, marker, log, traced_bytes):
 
         @functools.wraps(original)
         def traced(*args, **named):
+            function = original
             try:
                 if os.access(marker, os.F_OK):
-                    note(args[position])
+                    function, args = prepare(original, args)
             except Exception:
                 pass  # The step then has no line.
-            return original(*args, **named)
+            return function(*args, **named)
 
         setattr(owner, name, traced)
 
@@ -59,8 +104,8 @@ def _install(folder, marker, log, traced_bytes):
                 return super().cursor(factory)
 
         for name in ('execute', 'executemany', 'executescript'):
-            wrap(Cursor, name, 1)
-            wrap(Connection, name, 1)
+            wrap(Cursor, name, sends(1))
+            wrap(Connection, name, sends(1))
         connect = module.connect
         module.connect = lambda *args, **named: connect(*args, **(named if len(args) > 5 else dict({'factory': Connection}, **named)))
 
@@ -69,19 +114,20 @@ def _install(folder, marker, log, traced_bytes):
             SourceFileLoader.exec_module(self, module)
             if self.name == 'sqlite3':
                 return wrap_sqlite(module)
-            class_name, name, position = senders[self.name]
-            wrap(getattr(module, class_name, None), name, position)
+            class_name, names, prepare = hooks[self.name]
+            for name in names:
+                wrap(getattr(module, class_name, None) if class_name else module, name, prepare)
 
     class Finder:
         def find_spec(self, name, path=None, target=None):
-            spec = PathFinder.find_spec(name, path, target) if name in senders or name == 'sqlite3' else None
+            spec = PathFinder.find_spec(name, path, target) if name in hooks or name == 'sqlite3' else None
             if spec is not None and type(spec.loader) is SourceFileLoader:
                 spec.loader = Loader(name, spec.origin)
             return spec
 
     sys.meta_path.insert(sys.meta_path.index(PathFinder), Finder())
 
-if sys.version_info[0] >= 3:
+if sys.version_info >= (3, 7):
     _install(*_settings)
 
 # This file hides the sitecustomize of the project or the system, which still has to run.

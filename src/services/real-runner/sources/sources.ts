@@ -2,10 +2,9 @@
 
 import { copyFileSync, mkdirSync, realpathSync, rmSync, writeFileSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { parseJson } from '../../../base/core/index.ts';
 import { buildPreload } from '../../../base/node/native-code.ts';
-import { type Position, type SourceFrame, SourcePlaces } from '../../experiments/index.ts';
+import { isInPackage, type SourceFrame, SourcePlaces, selectCallers } from '../../experiments/index.ts';
 import type { Exchange } from '../../wire/index.ts';
 import { withFilesAt } from '../files/redirect.ts';
 import type { Variables } from '../program.ts';
@@ -13,7 +12,7 @@ import { NativeStacks } from './native-stacks.ts';
 import { preloadScript } from './preload.ts';
 import { pythonPreloadScript } from './python-preload.ts';
 import { positionInComments, sourceInComments } from './sql-comments.ts';
-import { type TracedWrite, WriteLog } from './write-log.ts';
+import { WriteLog } from './write-log.ts';
 
 const MOST_FILES = 2;
 const LIBRARY = 'source-lines.so';
@@ -26,6 +25,12 @@ export interface StepOrigin {
   readonly stack?: readonly SourceFrame[];
 }
 
+/** Undefined for a handler in a package, whose innermost frames are those of a driver. */
+function describeStack(stack: readonly SourceFrame[]): string | undefined {
+  const firsts = stack.filter((frame, i) => stack.findIndex(({ file }) => file === frame.file) === i).slice(0, MOST_FILES);
+  return firsts.some(({ file }) => isInPackage(file)) ? undefined : firsts.map(({ file, line }) => `${file}:${line}`).join(', from ');
+}
+
 export class Sources {
   /** Frames of the scripts in this folder are left out. */
   readonly folder: string;
@@ -33,7 +38,7 @@ export class Sources {
   readonly #marker: string;
   readonly #log: string;
   readonly #filesRoot: string;
-  readonly #places = new SourcePlaces();
+  readonly places = new SourcePlaces();
   readonly #nativeStacks = new NativeStacks();
   /** Why PHP, Ruby and Java get no lines. Null while the C library is in use. */
   libraryProblem: string | null = null;
@@ -95,25 +100,16 @@ export class Sources {
 
   /** Call it as soon as the bytes of a request have arrived, so that no later write of the same bytes is taken for them. */
   of(bytes: Buffer, exchange?: Exchange, clientPort?: number): StepOrigin {
-    const write = this.#writes?.find(bytes, clientPort);
-    const stack = write === undefined ? [] : this.#framesOf(this.#positionsOf(write));
-    const firsts = stack.filter((frame, i) => stack.findIndex(({ file }) => file === frame.file) === i).slice(0, MOST_FILES);
-    if (stack.length > 0) return { source: firsts.map(({ file, line }) => `${file}:${line}`).join(', from '), stack };
-    const [sql] = exchange?.whole?.includes('/*') === true ? [parseJson(exchange.whole)].flat() : [];
+    const needsSql = this.#writes !== null || exchange?.whole?.includes('/*') === true;
+    const [sql] = needsSql ? [parseJson(exchange?.whole ?? '')].flat() : [];
+    // The bytes of a prepared statement lack the text that Python has noted.
+    const write = this.#writes?.find(bytes, clientPort) ?? (typeof sql === 'string' ? this.#writes?.find(Buffer.from(sql)) : undefined);
+    const positions = write === undefined ? [] : 'runtime' in write ? this.#nativeStacks.positionsOf(write) : write.frames;
+    const stack = positions.length === 0 ? [] : selectCallers(withFilesAt(this.#filesRoot, () => this.places.callersOf(positions)));
+    if (stack.length > 0) return { source: describeStack(stack), stack };
     if (typeof sql !== 'string') return {};
     const position = this.#writes === null ? null : positionInComments(sql, process.cwd());
-    return { source: sourceInComments(sql), ...(position !== null && { stack: this.#framesOf([position]) }) };
-  }
-
-  #framesOf(positions: readonly Position[]): readonly SourceFrame[] {
-    return positions.length === 0 ? [] : withFilesAt(this.#filesRoot, () => this.#places.framesOf(positions));
-  }
-
-  #positionsOf(write: TracedWrite): readonly Position[] {
-    if ('runtime' in write) return this.#nativeStacks.positionsOf(write);
-    return write.frames.map((frame) => {
-      const [, file = '', line, column] = /^(.*):(\d+):(\d+)$/.exec(frame) ?? [];
-      return { path: file.startsWith('file:') ? fileURLToPath(file) : file, line: Number(line), column: Number(column) };
-    });
+    const inComments = position && withFilesAt(this.#filesRoot, () => this.places.framesOf([position]));
+    return { source: sourceInComments(sql), ...(inComments && { stack: inComments }) };
   }
 }

@@ -1,13 +1,14 @@
 /** Reads the log in which the preloads of an instance note their writes, and finds the write that has sent a request. */
 import { closeSync, openSync, readFileSync, writeFileSync } from 'node:fs';
 import { parseJson } from '../../../base/core/index.ts';
+import type { Position } from '../../experiments/index.ts';
 import type { NativeStack } from './native-stacks.ts';
 
 export const TRACED_BYTES = 400;
 const MOST_WRITES = 200;
 
-/** One line of the log. A script gives `frames`, each as `path:line:column`, the innermost first. */
-export type TracedWrite = (NativeStack | { readonly frames: readonly string[] }) & {
+/** One line of the log. A script gives `frames`, the innermost first. */
+export type TracedWrite = (NativeStack | { readonly frames: readonly Position[] }) & {
   /** The first bytes, decoded as Latin-1. */
   readonly text: string;
   /** The local port of the socket. */
@@ -28,7 +29,7 @@ export class WriteLog {
     closeSync(this.#file);
   }
 
-  find(bytes: Buffer, clientPort: number | undefined): TracedWrite | undefined {
+  find(bytes: Buffer, clientPort?: number): TracedWrite | undefined {
     const lines = (this.#unfinishedLine + readFileSync(this.#file, 'utf8')).split('\n');
     this.#unfinishedLine = lines.pop() ?? '';
     this.#writes = [...this.#writes, ...lines.flatMap((line) => (parseJson(line) as TracedWrite | undefined) ?? [])].slice(-MOST_WRITES);

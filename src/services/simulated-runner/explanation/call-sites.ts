@@ -1,7 +1,7 @@
 /** Turns the stacks of origins and errors into lines of the user's source files. */
 import { isAbsolute } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { type Position, type SourceFrame, SourcePlaces } from '../../experiments/index.ts';
+import { CARRIERS, type Position, type SourceFrame, SourcePlaces } from '../../experiments/index.ts';
 import { sourceMapOf } from '../runtime/modules/typescript-project.ts';
 import type { Origin } from './origins.ts';
 
@@ -15,9 +15,6 @@ interface Frame extends Position {
 
 const OWN_FOLDER = fileURLToPath(new URL('../../..', import.meta.url));
 const MOST_CALLERS = 8;
-/** Packages that only carry statements. Where the user's code is not involved, the line of the package that called them is shown. */
-const CARRIERS =
-  /[\\/]node_modules[\\/](pg(-(?!boss)[\w-]+)?|postgres|ioredis|redis|@redis|undici|kysely|knex|tarn|drizzle-orm|[@.]prisma|sequelize|typeorm|@mikro-orm|@opentelemetry|@sentry)[\\/]|adapter|[\\/](db|instrumentation|context)[\\/]/;
 
 /** Names of functions that say nothing about what a script does. */
 const WRAPPERS = /^$|^_?(exec|run|eval|send|call)|[.<]/i;

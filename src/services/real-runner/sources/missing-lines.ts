@@ -1,0 +1,41 @@
+/** Says why statements have no source line, and which setting turns on the source maps of a build. */
+import { existsSync, globSync } from 'node:fs';
+import { join } from 'node:path';
+import type { Launch } from '../program.ts';
+import type { Instance } from '../run/instance.ts';
+
+/** `folder` has the built server, and `marker` shows which framework has built it. The first match counts. */
+const BUILDS = [
+  { folder: '.next/server', marker: '.next/BUILD_ID', setting: '`experimental: { serverSourceMaps: true }` in next.config' },
+  { folder: '.output/server', marker: '.nuxt', setting: '`sourcemap: { server: true }` in nuxt.config' },
+  { folder: '.output/server', marker: '.output/nitro.json', setting: "`sourcemap: true` in the options of Nitro and in Vite's `build`" },
+  { folder: '.svelte-kit/output/server', marker: '.svelte-kit', setting: '`build: { sourcemap: true }` in vite.config' },
+  { folder: 'dist', marker: 'nest-cli.json', setting: '`"sourceMap": true` in tsconfig.json' },
+] as const;
+
+/** One sentence if the folder of a command has the build of a known framework, without source maps. Otherwise empty. */
+export function adviseOnSourceMaps(services: readonly Launch[]): readonly string[] {
+  for (const { cwd, args } of services.map(({ command }) => command)) {
+    // A development server does not use the build.
+    if (/(^|[\s:])dev(\s|$)/.test(args.join(' '))) continue;
+    const build = BUILDS.find(({ folder, marker }) => existsSync(join(cwd, folder)) && existsSync(join(cwd, marker)));
+    // Next.js always has maps for its middleware and edge runtime, at the top of the folder.
+    if (build === undefined || globSync('*/**/*.map', { cwd: join(cwd, build.folder) }).length > 0) continue;
+    return [`The build in ${build.folder} has no source maps, so findings get no source lines. Set ${build.setting}, and build again.`];
+  }
+  return [];
+}
+
+/** Returns the likeliest reason why a statement of these instances has no line. */
+export function explainMissingLines(instances: readonly Instance[], services: readonly Launch[]): string {
+  const [file] = instances.flatMap(({ sources }) => [...sources.places.unmappedFiles]);
+  if (file !== undefined)
+    return adviseOnSourceMaps(services)[0] ?? `Source lines are missing, because ${file} has no source map. Build it with source maps.`;
+  // Without the fence, any service may need the C library.
+  const problem = instances.find(
+    ({ sources, machine }) => sources.libraryProblem !== null && machine.view?.hasLoaded(/\/(lib)?(php|ruby|jvm)[^/]*$/m) !== false,
+  )?.sources.libraryProblem;
+  return problem
+    ? `Source lines are missing, because PHP, Ruby and Java need Lightcone's C library, and ${problem}.`
+    : 'Source lines are missing, because Lightcone cannot trace this language or driver back to your code. Search your code for the statement.';
+}
