@@ -56,8 +56,7 @@ console.log(`$ ${rerunCommand(SEARCH, {})}`);
 const search = await lightcone(SEARCH, (text) => process.stdout.write(text));
 
 console.log();
-say('2. Five simulated Raft nodes go through partitions and crashes.');
-console.log(`$ ${rerunCommand(['validate'], {})}`);
+say(`2. \`${rerunCommand(['validate'], {})}\` partitions and crashes five simulated Raft nodes.`);
 const validation = await validating;
 if (validation.exit === exitCodes.pass) say(summaryInWords('raft', JSON.parse(validation.output).results));
 else fail(['validate'], 'pass', validation);

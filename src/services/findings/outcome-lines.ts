@@ -68,7 +68,9 @@ export function outcomeLines(outcome: SearchOutcome, detail: Detail = 'usual'): 
         : [`seen in seed ${failure.seed}, but not confirmed: ${name}: ${summary}`, ...(findings.length > 0 ? [reason] : [])].join('; '),
     ),
     ...(rollouts === undefined ? [] : describeRollouts(rollouts)),
-    ...placeLines(comparison?.places, MOST_PLACES[detail]),
+    ...(detail === 'least' && comparison?.places?.every(({ state }) => state === 'race')
+      ? []
+      : placeLines(comparison?.places, MOST_PLACES[detail])),
     ...(comparison === undefined || detail === 'least' ? [] : [`tried: ${describeComparison(comparison)}`]),
     ...(comparison?.leftOut === undefined || detail === 'least' ? [] : [`--quick left out: ${comparison.leftOut}`]),
     ...(comparison?.notes ?? []).map((note) => `note: ${note}`),
