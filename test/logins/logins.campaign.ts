@@ -30,7 +30,7 @@ function projectOf(file: string, env: object, more = ''): string {
 async function record(folder: string, client: string): Promise<string> {
   writeFileSync(join(folder, 'client.mjs'), `#!${process.execPath}\nconst { BASE_URL } = process.env;\n${client}`, { mode: 0o755 });
   const { out, err } = await commandIn(folder).lightcone('record ./program.mjs --run ./client.mjs');
-  expect(out + err).toMatch(/Saved \d operation.*reserve/s);
+  expect(out + err).toMatch(/reserve.*Saved \d operation/s);
   return out;
 }
 
@@ -110,7 +110,7 @@ const event = { payment: (await get('/__lightcone/calls'))[0].answer.id };
 await post('/webhook', event, { 'x-signature': sign(process.env.WEBHOOK_SECRET, JSON.stringify(event)) });
 await post('/reserve', { otp: sign(secret, '').slice(0, 6) }, { authorization: 'Bearer ' + token });`,
     );
-    expect(out).toMatch(/mail to ida@example.com: Welcome.*here: http:\S+\/confirm\?token=/s);
+    expect(out).toMatch(/mail to ida@example.com: Welcome.*http:\S+\/confirm\?token=\S+ \(the mail has /s);
     await expectRace(folder);
   });
 });

@@ -48,9 +48,9 @@ describe.skipIf(whyNoFence() !== null)('a recording', { timeout: 300_000 }, () =
       const { started, lightcone } = commandIn(folder);
       const { out } = await started('record --run ./clicks.mjs', { CHROMIUM: String(CHROMIUM) }).ended;
       expect(out).toMatch(/wrote lightcone\/program.mjs.*mail to alice@polls.example: Your login.*http:\/\/localhost:3000\/enter\//s);
-      expect(out).toContain(
-        'Saved 6 operations in lightcone/program.recording.har: login, createPoll, createVote, logout, login2, createVote2.',
-      );
+      expect(out.match(/(?<=^ {2})\w+(?= {2}POST)/gm)).toEqual(['login', 'createPoll', 'createVote', 'logout', 'login2', 'createVote2']);
+      expect(out).toContain('Saved 6 operations in lightcone/program.recording.har.');
+      expect(out).not.toMatch(/^(It starts|Databases:|Setup:)/m);
       const [next, name] = [/^Next: npx lightcone (.*)/m.exec(out)?.[1], 'race:createVote+createVote2:polls'];
       // The poll is stored only if its date has moved with the clock.
       const inAYear = new Date(Date.now() + 365 * 86_400_000).toISOString();

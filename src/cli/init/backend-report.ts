@@ -20,15 +20,16 @@ export const describeRefusal = (refusal: string | undefined): readonly string[] 
         `So the definition is for \`${PROGRAM} check\`, which runs real processes, and not for \`${PROGRAM} simulate\`.`,
       ];
 
-export function describeBackend(draft: BackendDraft, { name }: Backend): readonly string[] {
+/** `isBrief` omits the command, the databases and the setup, which the log of the first attempt has shown. */
+export function describeBackend(draft: BackendDraft, { name }: Backend, isBrief = false): readonly string[] {
   const { start, folder, workers, databases, sqlite, nodes } = draft;
   const source = start.isUsual === true ? `as is usual for ${name}` : `from ${start.source}`;
   return [
-    `It starts \`${start.command}\`${folder === '.' ? '' : ` in ${folder}`}, ${source}.`,
+    ...(isBrief ? [] : [`It starts \`${start.command}\`${folder === '.' ? '' : ` in ${folder}`}, ${source}.`]),
     ...workers.map((command) => `Worker: \`${command}\`.`),
     ...(sqlite && nodes === 1 ? ['It keeps its data in SQLite, so it gets one instance. If production runs several, raise `nodes`.'] : []),
     ...(databases.length === 0 && !sqlite ? ["No database was found. Name its servers, as in `databases: ['postgres']`."] : []),
-    ...describeSettings(draft),
+    ...describeSettings(draft, isBrief),
   ].map(printable);
 }
 

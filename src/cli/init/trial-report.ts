@@ -32,15 +32,15 @@ export function describeUnreadable(folders: readonly string[]): readonly string[
   return paths.length === 0 ? [] : [printable(`Skipped, because permission is denied: ${paths.slice(0, MOST_NAMED).join(', ')}${more}.`)];
 }
 
-export function describeSettings(draft: BaseDraft): readonly string[] {
+export function describeSettings(draft: BaseDraft, isBrief = false): readonly string[] {
   const { envChoice, compose, databases } = draft;
   const sources = [envPathsOf(envChoice), compose?.path ?? []].flat();
   const steps = stepsOf(draft).map(describeStep);
   return [
     sources.length === 0 ? [] : `Settings: ${sources.join(' and ')}.`,
     draft.composeNotes.map(printable),
-    databases.length === 0 ? [] : `Databases: ${databases.join(', ')}.`,
-    steps.length === 0 ? [] : `Setup: ${steps.join(', then ')}.`,
+    isBrief || databases.length === 0 ? [] : `Databases: ${databases.join(', ')}.`,
+    isBrief || steps.length === 0 ? [] : `Setup: ${steps.join(', then ')}.`,
     draft.notes,
   ].flat();
 }

@@ -74,9 +74,7 @@ export function deliverCommandOutput(written: readonly WrittenFile[], args: Argu
       write();
       return true;
     } catch (error) {
-      io.err(
-        oneLine(`LC_ENVIRONMENT: ${place} cannot be written (${(error as NodeJS.ErrnoException).code}): mend that, and record again.`),
-      );
+      io.err(oneLine(`LC_ENVIRONMENT: ${place} cannot be written (${(error as NodeJS.ErrnoException).code}): fix that, and record again.`));
       return false;
     }
   };

@@ -118,9 +118,7 @@ export async function makeCopy(file: string | null, args: Arguments, io: Io): Pr
     running === null ? [] : commandsOf(running, args.text('command'), privateArguments),
   ];
   if (running?.hidesVariables)
-    io.out(
-      'That server hides its variables, so the copy gets those of this terminal. If you gave it others, give them to this command too.',
-    );
+    io.out("That server hides its variables, so the copy gets this terminal's. If you gave it others, give them to this command too.");
   createPrivateFolder();
   const draft = new CopyDraft(folder, running === null && file !== null);
   const createRedactor = () =>
@@ -142,11 +140,7 @@ export async function makeCopy(file: string | null, args: Arguments, io: Io): Pr
         if ('port' in source.place) draft.addPlace(kind, source.place);
       }
     }
-    const listener = {
-      onLine,
-      onStep: (text: string) => io.progress(text),
-      onCommand: (each: TypedCommand) => io.out(describeCommand(each)),
-    };
+    const listener = { onLine, onStep: io.progress, onCommand: (each: TypedCommand) => io.out(describeCommand(each)) };
     const service = running && (await copyService(running, commands, draft, { ...listener, signal, databaseUrls: args.texts('database') }));
     if (draft.kinds.includes('redis')) onLine('Redis starts empty.');
     if (running === null && file !== null) await tryLoading(draft, args, io);

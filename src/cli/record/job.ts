@@ -18,7 +18,7 @@ import {
 } from '../../services/recording/index.ts';
 import { oneLine } from '../../verdicts/report/index.ts';
 import { type Arguments, usageError } from '../shell/arguments.ts';
-import { wrapped } from '../shell/report.ts';
+import { counted, wrapped } from '../shell/report.ts';
 import { rerunCommand } from '../shell/rerun.ts';
 import type { Io } from '../shell/verb.ts';
 
@@ -77,10 +77,16 @@ export function saveRecording(job: Pick<RecordJob, 'target' | 'readPrivateValues
   const hidden = hideEnvValues(added, values);
   // `check` runs the saved command.
   if (added.tests !== undefined && fillEnvValues(hidden, (name) => [values.get(name) ?? []].flat()).tests?.command !== added.tests.command)
-    throw usageError('the command of --run holds a secret, so it cannot be saved: put it into a script of package.json, and name that');
+    throw usageError('the command of --run contains a secret, so it cannot be saved: put it into a script of package.json, and name that');
   // Earlier requests have to keep working, so nothing is removed from them.
   const hideOthers = (others: Recording): Recording => insertPlaceholders(others, values);
   return isFinal ? job.target.saveOrRescue(hidden, hideOthers) : job.target.save(hidden, hideOthers);
+}
+
+/** Names only the operations that have had no line of their own. */
+export function printSaved(job: RecordJob, names: readonly string[], shownNames: ReadonlySet<string>): void {
+  const others = names.filter((name) => !shownNames.has(name)).join(', ');
+  print(job, `Saved ${counted(names.length, 'operation')} in ${job.target.path}${others && `, including ${others}`}.`);
 }
 
 function findLostNames(job: RecordJob, saved: Recording): readonly string[] {
@@ -118,22 +124,16 @@ export function concludeRecording(
     return exitCodes.environment;
   }
   if (target.path !== shown) {
-    print(
-      job,
-      `${shown} was changed during the recording in a way that cannot be merged, and stays as it is. Replace it with ${target.path}, or copy the lines of the requests that you want from there.`,
-    );
+    print(job, `Your edits to ${shown} cannot be merged, so it stays as it is. Copy the requests that you want from ${target.path}.`);
     return exitCodes.unknown;
   }
   if (target.isMerged) print(job, `${shown} was changed during the recording, and those changes were kept.`);
   const lost = findLostNames(job, saved);
   if (lost.length > 0)
-    print(
-      job,
-      `No longer in the recording: ${lost.join(', ')}. Update \`skip\`, \`accept\`, \`atLeastOnce\` and the regression tests that use such a name.`,
-    );
+    print(job, `No longer in the recording: ${lost.join(', ')}. Update the definition and any tests that use these names.`);
   if (replays === false)
-    print(job, '`check` cannot pass until you mend that and record with --fresh, or name those requests in `recording.skip`.');
-  if (hasFailed) print(job, `The recording may be incomplete, because ${problem}. Fix that, and record again with --fresh.`);
+    print(job, '`check` cannot pass until you fix that and record with --fresh, or name those requests in `recording.skip`.');
+  if (hasFailed) print(job, 'The recording may be incomplete: fix the failure above, and record again with --fresh.');
   else io.out(`Next: ${next}`);
   if (job.undelivered.length > 0) return exitCodes.environment;
   return hasFailed || replays === false ? exitCodes.unknown : exitCodes.pass;

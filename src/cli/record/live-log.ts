@@ -18,6 +18,7 @@ import type { RecordJob } from './job.ts';
 const MOST_PLACES = 5;
 const MOST_LINKS = 10;
 const LONGEST_MAIL = 600;
+const ORIGIN = /^\w+:\/\/[^/]*/;
 
 function doubtAboutLogin({ request, response }: Entry, { isLogin, isReading, isRefused }: Role): string | undefined {
   if (isRefused && isCallback(request))
@@ -30,13 +31,15 @@ export class LiveLog {
   /** The address of the recorder. */
   url = '';
   operationCount = 0;
-  hasLeftOut = false;
+  readonly leftOut: string[] = [];
+  readonly shownNames = new Set<string>();
   readonly names = new NewNames();
   readonly #job: RecordJob;
   readonly #roles: Roles;
   readonly #formerNames: FormerNames;
   readonly #winners = new Winners();
   readonly #known = new Map<Entry, Role>();
+  readonly #printed = new Set<string>();
 
   constructor(job: RecordJob) {
     this.#job = job;
@@ -50,6 +53,12 @@ export class LiveLog {
     this.#job.io.out(oneLine(this.#job.redact(line)));
   }
 
+  /** A page that polls would otherwise repeat the same lines. */
+  #printOnce(...lines: readonly string[]): void {
+    if (!this.#printed.has(lines.join())) for (const line of lines) this.#print(line);
+    this.#printed.add(lines.join());
+  }
+
   printEntry(entry: Entry, error: string | undefined): void {
     const { request, response, effects = [] } = entry;
     const proposed = this.names.of(entry);
@@ -59,22 +68,22 @@ export class LiveLog {
     const [winner] = this.#winners.add({ ...role, entry, isOperation });
     const isRaced = isOperation || winner !== undefined;
     this.operationCount += Number(isRaced);
+    if (isRaced) this.shownNames.add(role.name);
     const doubt = doubtAboutLogin(entry, role);
     if (role.isReading && !isRaced && doubt === undefined && response.status < 500) return;
     const places = [...new Set(effects.map(({ place }) => place))];
     const changed = places.slice(0, MOST_PLACES).join(', ') + (places.length > MOST_PLACES ? ', ...' : '');
     const result = role.isRefused ? `refused with ${refusalOf(request, response)?.reason}` : String(response.status);
-    const change = places.length > 0 ? `, changed ${changed}` : role.isRefused || isRaced ? '' : ', changed no data';
+    const change = places.length > 0 ? `, changed ${changed}` : role.isRefused || isOperation ? '' : ', changed no data';
     const described = [describeRequest(request), ...selectorsOf(request)].join(' ');
-    const rivalry = winner === undefined ? '' : `, may have come too late: it will be tried against ${winner.name}`;
-    this.#print(`  ${isRaced ? role.name : '-'}  ${described}  ${result}${change}${rivalry}`);
-    if (doubt !== undefined) this.#print(`      ${doubt}`);
-    if (error !== undefined) this.#print(`      the service printed: ${error}`);
+    const rivalry = winner === undefined ? '' : `, perhaps because ${winner.name} came first: \`check\` sends both at once`;
+    const details = [doubt, error && `the service printed: ${error}`].flatMap((line) => (line ? `      ${line}` : []));
+    this.#printOnce(`  ${isRaced ? role.name : '-'}  ${described}  ${result}${change}${rivalry}`, ...details);
   }
 
   printLeftOut(text: string): void {
-    this.hasLeftOut = true;
-    this.#print(`  not recorded: ${text}`);
+    this.leftOut.push(text);
+    this.#printOnce(`  not recorded: ${text}`);
   }
 
   /** A link may name the address of production, which is not being recorded. */
@@ -89,9 +98,9 @@ export class LiveLog {
         .trim()
         .slice(0, LONGEST_MAIL)}`,
     );
-    for (const link of links.slice(0, MOST_LINKS)) {
-      const local = link.replace(/^\w+:\/\/[^/]*/, this.url);
-      this.#print(`      ${link}${local === link ? '' : ` (here: ${local})`}`);
+    for (const link of [...new Set(links)].slice(0, MOST_LINKS)) {
+      const [origin = this.url] = ORIGIN.exec(link) ?? [];
+      this.#print(`      ${link.replace(ORIGIN, this.url)}${origin === this.url ? '' : ` (the mail has ${origin})`}`);
     }
   }
 }

@@ -2,6 +2,7 @@
 
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
+import { isDeepStrictEqual } from 'node:util';
 import { LightconeError } from '../../base/core/index.ts';
 import { COPY_MANIFEST, createRedactor, envFilesAround, PRIVATE_FOLDER } from '../../services/definition/index.ts';
 import {
@@ -136,7 +137,7 @@ export async function writeDefinition(args: Arguments, io: Io, copy: MadeCopy | 
   io.out(
     redact(
       [
-        ...describeBackend(draft, backend),
+        ...describeBackend(draft, backend, draft.folder === '.' && isDeepStrictEqual(draft, firstBackendDraft(backend))),
         ...describeDoubts(exploration),
         ...(hasTables
           ? []
@@ -148,10 +149,9 @@ export async function writeDefinition(args: Arguments, io: Io, copy: MadeCopy | 
       ].join('\n'),
     ),
   );
+  const message = failure && `${failure.message.replace(/; correct its command.*/, '.')}\n${adviceFor(failure, backend)}`;
   return {
-    failure:
-      failure &&
-      new LightconeError(failure.code, redact(`${failure.message}\n${adviceFor(failure, backend)} Then run \`${PROGRAM} record\` again.`)),
+    failure: failure && new LightconeError(failure.code, redact(`${message} Then run \`${PROGRAM} record\` again.`)),
     addHosts: (more) => addStubs(DEFINITION, more),
     removeRedis: () =>
       isFenced && !args.has('database') && !backend.isFixed && !backend.source.withoutDefault.has('REDIS_URL') && removeRedis(DEFINITION),

@@ -17,15 +17,20 @@ const fileWith = (...entries: Entry[]): string =>
 /** Without `entries`, the client's only request exceeds a limit. */
 async function record(path: string, entries: readonly Entry[], isFresh = false, failing: string[][] = [], problem: string | null = null) {
   let replayCount = 0;
-  const recorder: typeof recordRequests = async (_, { onLeftOut, onDone, conclude }) => {
-    if (entries.length === 0) onLeftOut('POST /photos');
-    onDone({ entries, notTested: [], origins: [], problem });
+  const recorder: typeof recordRequests = async (_, { onStep, onReady, onEntry, onLeftOut, onDone, conclude }) => {
+    onStep?.('starting the services');
+    onReady('http://localhost:3000', []);
+    for (const entry of entries) onEntry(entry, undefined);
+    if (entries.length === 0) onLeftOut('POST /photos: send less');
+    onDone({ entries, notTested: entries.length === 0 ? ['POST /photos'] : [], origins: [], problem });
     await conclude(async () => {
+      onStep?.('sending the requests');
       const failures = new Map(failing[replayCount++]?.map((name) => [name, `${name} no longer replays`]));
       return { failures, failure: [...failures.values()][0], statuses: [], facts: new Set(), statements: '' };
     });
   };
   const lines: string[] = [];
+  const phases: string[] = [];
   const saves: SavedRecording[] = [];
   const target = new RecordingFile(path, { isFresh, client: undefined, takenNames: [], backupFolder: join(dirname(path), 'kept') });
   const args: Partial<RecordJob['args']> = {
@@ -33,7 +38,12 @@ async function record(path: string, entries: readonly Entry[], isFresh = false, 
     text: () => undefined,
     integer: () => undefined,
   };
-  const io: Partial<RecordJob['io']> = { out: (line) => void lines.push(line), signal: new AbortController().signal, reportWidth: 1000 };
+  const io: Partial<RecordJob['io']> = {
+    out: (line) => void lines.push(line),
+    progress: (text) => void phases.push(text),
+    signal: new AbortController().signal,
+    reportWidth: 1000,
+  };
   const job: RecordJob = {
     file: 'program.mjs',
     program: { databases: [{ kind: 'postgres' }] } as unknown as RecordJob['program'],
@@ -50,18 +60,38 @@ async function record(path: string, entries: readonly Entry[], isFresh = false, 
     redact: (text) => text,
     onSaved: (saved) => void saves.push(saved),
   };
-  return { exit: await recordAtProxy(job, null, recorder), out: lines.join('\n'), target, replayCount, saved: saves.at(-1) };
+  return { exit: await recordAtProxy(job, null, recorder), out: lines.join('\n'), phases, target, replayCount, saved: saves.at(-1) };
 }
 
 it('a client whose requests were all left out is not run again as tests', async () => {
   expect((await record(fileWith(), [])).exit).toBe(exitCodes.unknown);
 });
 
+it('each phase from the start to the end is named', async () => {
+  expect([...new Set((await record(fileWith(), [post('/order')])).phases)]).toEqual([
+    'starting the services',
+    'running the command',
+    'saving the recording',
+    'replaying the recording: sending the requests',
+    'stopping the services',
+  ]);
+});
+
+it('an operation, a credential and a request that was left out are each named once', async () => {
+  const { out } = await record(fileWith(post('/old')), [
+    entryOf(requestOf('POST /json?func=pay', {}, { cookie: 'wiki=0fAn0therProject' })),
+  ]);
+  expect(out).toMatch(/^Saved 2 operations in \S+, including old\.$/m);
+  expect(out.match(/cookie wiki/g)).toHaveLength(1);
+  expect((await record(fileWith(), [])).out.match(/POST \/photos/g)).toHaveLength(1);
+});
+
 it('a script that fails halfway fails `record`, which saves the requests and names no next command', async () => {
   const problem = 'the command has ended with exit code 7';
   const { exit, out, saved } = await record(fileWith(), [post('/order')], true, [], problem);
   expect([exit, saved]).toMatchObject([exitCodes.unknown, { operations: ['order'], problem, next: null }]);
-  expect(out).toContain(`The recording may be incomplete, because ${problem}.`);
+  expect(out).toContain('The recording may be incomplete');
+  expect(out.split(problem)).toHaveLength(2);
   expect(out).not.toContain('Next:');
 });
 
@@ -113,5 +143,5 @@ it('after a script succeeds, `record` suggests the `check` command', async () =>
 
 it('a file that the credential trial has replayed is not replayed again', async () => {
   const result = await record(fileWith(), [entryOf(requestOf('POST /json?func=pay', {}, { cookie: 'wiki=0fAn0therProject' }))]);
-  expect(result).toMatchObject({ exit: 0, out: expect.stringContaining(': pay.\nThe saved recording replays.'), replayCount: 2 });
+  expect(result).toMatchObject({ exit: 0, out: expect.stringContaining('a.har.\nThe saved recording replays.'), replayCount: 2 });
 });

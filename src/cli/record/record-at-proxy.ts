@@ -6,28 +6,21 @@ import { relative } from 'node:path';
 import { exitCodes } from '../../base/core/index.ts';
 import { type HostStub, MOST_OPERATIONS, stubAnswerOf } from '../../services/definition/index.ts';
 import { type RecordedSession, recordRequests } from '../../services/real-runner/index.ts';
-import {
-  type Addition,
-  omitCredentials,
-  prepareAddition,
-  type Recording,
-  type TrialResult,
-  withholdCredentials,
-} from '../../services/recording/index.ts';
+import { type Addition, omitCredentials, prepareAddition, type Recording, withholdCredentials } from '../../services/recording/index.ts';
 import { oneLine } from '../../verdicts/report/index.ts';
 import { counted } from '../shell/report.ts';
 import { deliverCommandOutput } from './command-output.ts';
-import { concludeRecording, print, programOf, type RecordJob, saveRecording } from './job.ts';
+import { concludeRecording, print, printSaved, programOf, type RecordJob, saveRecording } from './job.ts';
 import { LiveLog } from './live-log.ts';
 import type { NewDefinition } from './new-definition.ts';
 import { Replays } from './replays.ts';
 import { printSqliteNotices } from './sqlite-notices.ts';
-import { describeWithheld, printPrivateContent, printSecretTraces, tryCredentials } from './try-credentials.ts';
+import { printPrivateContent, printSecretTraces, tryCredentials } from './try-credentials.ts';
 
 /** Saving takes at most this share of the time. */
 const SAVING_SHARE = 0.1;
-/** After Ctrl-C, a command that stays silent is ended. */
-const PROGRESS_MS = 1000;
+/** After Ctrl-C, the main thread ends a command that sends no message. */
+const KEEP_ALIVE_MS = 1000;
 
 type Provisional = { readonly addition: Addition; readonly recorded: RecordedSession; readonly saved: Recording };
 
@@ -45,24 +38,16 @@ function additionOf(job: RecordJob, { names }: LiveLog, { entries, queueConsumer
   );
 }
 
-/** What this leaves is safe to commit if the process is killed. `announced` has the credentials that the user has been told of. */
-function saveProvisionally(
-  job: RecordJob,
-  { entries, credentials }: Addition,
-  { notTested, problem }: RecordedSession,
-  announced: Set<string>,
-  isFinal: boolean,
-): Recording {
+/** What this leaves is safe to commit if the process is killed. */
+function saveProvisionally(job: RecordJob, { entries, credentials }: Addition, recorded: RecordedSession, isFinal: boolean): Recording {
+  const { notTested, problem } = recorded;
   const saved = saveRecording(job, { entries: withholdCredentials(entries, credentials), notTested }, isFinal);
   job.onSaved?.({ recording: job.target.path, operations: [], replays: false, problem: problem && job.redact(problem), next: null });
-  const labels = [...credentials.keys()].filter((label) => !announced.has(label));
-  if (labels.length > 0) print(job, describeWithheld(labels));
-  for (const label of labels) announced.add(label);
   return saved;
 }
 
 /** Clicks cannot be repeated cheaply, so they are saved as they come. A failure is told while the user can still mend it. */
-function createAutosave(job: RecordJob, log: LiveLog, announced: Set<string>): (sofar: RecordedSession) => void {
+function createAutosave(job: RecordJob, log: LiveLog): (sofar: RecordedSession) => void {
   let [savedCount, nextMs] = [0, 0];
   return (sofar) => {
     const startMs = job.io.nowMs();
@@ -70,10 +55,10 @@ function createAutosave(job: RecordJob, log: LiveLog, announced: Set<string>): (
     savedCount = log.operationCount;
     try {
       const { path } = job.target;
-      saveProvisionally(job, additionOf(job, log, sofar), sofar, announced, false);
+      saveProvisionally(job, additionOf(job, log, sofar), sofar, false);
       if (job.target.path !== path) print(job, `${path} has been changed, so this recording goes to ${job.target.path}.`);
     } catch (error) {
-      job.io.err(`${(error as Error).message}. Mend that before you press Ctrl-C.`);
+      job.io.err(`${(error as Error).message}. Fix that before you press Ctrl-C.`);
     }
     nextMs = startMs + (job.io.nowMs() - startMs) / SAVING_SHARE;
   };
@@ -95,7 +80,7 @@ function reviewSession(job: RecordJob, log: LiveLog, recorded: RecordedSession, 
   if (origins.length > 0) print(job, describeHosts(origins, written));
   for (const name of recorded.queueConsumers?.filter((each) => job.program.scalableWorkers.includes(each)) ?? [])
     print(job, `${name} takes jobs from a queue, so \`check\` runs two instances of it. If production has only one, give it \`nodes: 1\`.`);
-  for (const line of notTested) print(job, `Not tested: ${line}.`);
+  for (const line of notTested) if (!log.leftOut.some((text) => text.startsWith(line))) print(job, `Not tested: ${line}.`);
   const addition = additionOf(job, log, recorded);
   for (const line of recorded.refused ?? []) print(job, line);
   if (addition.hasOperations && recorded.usesRedis === false && written?.removeRedis?.())
@@ -107,17 +92,10 @@ function reviewSession(job: RecordJob, log: LiveLog, recorded: RecordedSession, 
   return keepsEarlier || !addition.hasOperations ? null : addition;
 }
 
-function reportSaved(job: RecordJob, saved: Recording, names: readonly string[], addition: Addition, trial: TrialResult): void {
-  printPrivateContent(job, addition, trial);
-  printSecretTraces(job, omitCredentials(addition.entries, trial.unneeded), saved.entries);
-  print(job, `Saved ${counted(names.length, 'operation')} in ${job.target.path}: ${names.join(', ')}.`);
-  if (names.length > MOST_OPERATIONS)
-    print(job, `A search takes at most ${MOST_OPERATIONS}: leave some out with \`recording: { skip: ['name*'] }\`.`);
-}
-
 /** Resolves with the exit code. */
 async function replayAndReport(
   job: RecordJob,
+  log: LiveLog,
   replays: Replays,
   { addition, recorded: { notTested, problem }, saved }: Provisional,
 ): Promise<number> {
@@ -126,7 +104,11 @@ async function replayAndReport(
     addition.credentials.size === 0 ? saved : saveRecording(job, { entries: omitCredentials(addition.entries, trial.unneeded), notTested });
   const { entries } = job.fill(final);
   const names = programOf(job, entries).operations.map(({ name }) => name);
-  reportSaved(job, final, names, addition, trial);
+  printPrivateContent(job, addition, trial);
+  printSecretTraces(job, omitCredentials(addition.entries, trial.unneeded), final.entries);
+  printSaved(job, names, log.shownNames);
+  if (names.length > MOST_OPERATIONS)
+    print(job, `A search takes at most ${MOST_OPERATIONS}: leave some out with \`recording: { skip: ['name*'] }\`.`);
   return concludeRecording(job, final, { operations: names, replays: await replays.confirm(entries), problem });
 }
 
@@ -144,48 +126,54 @@ function portsOf(job: RecordJob): Parameters<typeof recordRequests>[1]['ports'] 
 export async function recordAtProxy(job: RecordJob, written: NewDefinition | null, record = recordRequests): Promise<number | null> {
   const { args, io } = job;
   const program = { ...job.program, anyHost: written === null ? undefined : answerEmptily };
-  const [log, announced] = [new LiveLog(job), new Set<string>()];
+  const log = new LiveLog(job);
   const earlier = job.earlier.length === 0 ? null : { entries: job.earlier, program: programOf(job, job.earlier) };
   let exit: number | null = null;
   let untried: Provisional | undefined;
+  let phase = '';
+  const showPhase = (text: string): void => {
+    phase = untried === undefined ? text : `replaying the recording: ${text}`;
+    io.progress(phase);
+  };
   await record(program, {
     isFenced: !args.has('no-fence'),
     signal: io.interruption,
     ports: portsOf(job),
     earlier,
-    onStep: (text) => io.progress(oneLine(text)),
+    onStep: showPhase,
     onNotice: (text) => io.err(oneLine(text)),
     onClientFiles: (files) => job.undelivered.push(...deliverCommandOutput(files, args, io)),
     onReady(url, failures) {
       log.url = url;
-      if (earlier !== null)
-        io.out(
-          `This adds to the ${counted(earlier.program.operations.length, 'operation')} recorded earlier, whose data is there again. --fresh starts anew.`,
-        );
+      if (earlier) io.out(`Replayed ${counted(earlier.program.operations.length, 'earlier operation')}. Use --fresh to start over.`);
       for (const failure of failures) io.out(`  ${oneLine(failure)}`);
       io.out(
         args.has('run')
           ? `Running the command with BASE_URL=${url}`
           : `Open ${url} in a private window, and use the application. Ctrl-C saves.`,
       );
+      showPhase(args.has('run') ? 'running the command' : 'waiting for your requests');
     },
     onEntry: (entry, error) => log.printEntry(entry, error),
     onMail: (mail) => log.printMail(mail),
     onLeftOut: (text) => log.printLeftOut(text),
     onCrash: (error) => io.out(`  the service has ended, and starts again with the next request: ${oneLine(error)}`),
     onClientOutput: (line) => io.err(oneLine(line)),
-    onTick: createAutosave(job, log, announced),
+    onTick: createAutosave(job, log),
     onDone(recorded) {
-      if (recorded.entries.length === 0 && !log.hasLeftOut && !recorded.hasFailed && args.has('run') && !io.signal.aborted) return;
+      if (recorded.entries.length === 0 && log.leftOut.length === 0 && !recorded.hasFailed && args.has('run') && !io.signal.aborted) return;
       exit = exitCodes.unknown;
+      showPhase('saving the recording');
       const addition = reviewSession(job, log, recorded, written);
       if (addition !== null) printSqliteNotices(job, recorded.sqliteFiles);
-      if (addition !== null) untried = { addition, recorded, saved: saveProvisionally(job, addition, recorded, announced, true) };
+      if (addition !== null) untried = { addition, recorded, saved: saveProvisionally(job, addition, recorded, true) };
     },
     async conclude(replay) {
-      if (untried === undefined) return;
-      const timer = setInterval(() => io.progress('replaying the recording'), PROGRESS_MS);
-      exit = await replayAndReport(job, new Replays(job, replay), untried).finally(() => clearInterval(timer));
+      if (untried !== undefined) {
+        const timer = setInterval(() => io.progress(phase), KEEP_ALIVE_MS);
+        exit = await replayAndReport(job, log, new Replays(job, replay), untried).finally(() => clearInterval(timer));
+      }
+      io.progress('stopping the services');
     },
   });
   return exit;

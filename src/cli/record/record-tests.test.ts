@@ -14,7 +14,7 @@ it('a test command that contains a password is saved so that it can be restored,
   const job = { target, readPrivateValues: () => values.privateValues() };
   const save = (command: string) => saveRecording(job, { entries: [], notTested: [], tests: { command, cwd: '.' } });
   save('NOTEBOOKS_DB=postgres jest');
-  expect(() => save(`KEY=${btoa('a:notebooks')} jest`)).toThrow('holds a secret, so it cannot be saved');
+  expect(() => save(`KEY=${btoa('a:notebooks')} jest`)).toThrow('contains a secret, so it cannot be saved');
   expect(readHar(path).tests?.command).toBe('{{env:DB_PASSWORD:upper}}_DB=postgres jest');
   expect(fillEnvValues(readHar(path), values.lookUp).tests?.command).toBe('NOTEBOOKS_DB=postgres jest');
 });

@@ -9,7 +9,7 @@ import { oneLine } from '../../verdicts/report/index.ts';
 import { usageError } from '../shell/arguments.ts';
 import { counted } from '../shell/report.ts';
 import { deliverCommandOutput } from './command-output.ts';
-import { concludeRecording, print, type RecordJob, saveRecording } from './job.ts';
+import { concludeRecording, print, printSaved, type RecordJob, saveRecording } from './job.ts';
 
 const TEST_RUNNER = /\b(jest|vitest|mocha|ava)\b|\s--test(\s|$)/;
 const BROWSER = /\b(playwright|cypress)\b/;
@@ -32,15 +32,17 @@ export function startsTestRunner(command: string, scripts = readScripts()): bool
 export async function recordTests(job: RecordJob): Promise<number> {
   const { program, path, takenNames, target, args, io, redact } = job;
   const clean = (text: string): string => oneLine(redact(text));
+  const shownNames = new Set<string>();
   io.out('Running the command as tests, with one worker and temporary databases.');
   const { selection, notTested, failure } = await observeTests(program, takenNames, {
     isFenced: !args.has('no-fence'),
     signal: io.interruption,
     saved: target.original.tests && job.fill(target.original).entries,
-    onStep: (text) => io.progress(oneLine(text)),
+    onStep: io.progress,
     onNotice: (text) => io.err(oneLine(text)),
     onClientFiles: (files) => job.undelivered.push(...deliverCommandOutput(files, args, io)),
     onOperation({ name, pattern, test, winner, entry: { request, response, effects } }) {
+      shownNames.add(name);
       const places = [...new Set(effects.map(({ place }) => place))].join(', ');
       const what = winner === undefined ? `${response.status}, changed ${places}` : `races with ${winner.name}`;
       io.out(clean(`  ${name}  ${request.method} ${pattern}  ${what}`));
@@ -63,7 +65,7 @@ export async function recordTests(job: RecordJob): Promise<number> {
   for (const line of notTested) print(job, `Not tested: ${line}.`);
   print(job, `Of ${counted(requestCount, 'request')}, ${writingCount} succeeded and changed data.`);
   const names = saved.entries.flatMap(({ name }) => name ?? []);
-  print(job, `Saved ${counted(operations.length, 'operation')} in ${target.path}: ${names.join(', ')}.`);
+  printSaved(job, names, shownNames);
   return concludeRecording(job, saved, {
     operations: names,
     replays: null,

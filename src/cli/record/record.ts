@@ -63,5 +63,9 @@ export const recordVerb: Verb = {
     ["record --run 'npx playwright test'", 'records a client that opens BASE_URL'],
     ["record --run 'npm test'", "records the project's own tests"],
   ],
-  run: async (args, io) => (await import('./record-program.ts')).recordProgram(args, io),
+  async run(args, io) {
+    const progress = io.phase ?? io.progress;
+    progress('reading the project');
+    return (await import('./record-program.ts')).recordProgram(args, { ...io, progress });
+  },
 };

@@ -42,7 +42,7 @@ export class Replays {
   /** Prints whether the entries of the saved file replay. Rejects with LC_INTERRUPTED. */
   async confirm(entries: readonly Entry[]): Promise<boolean> {
     const failures = await this.#findFailures(entries).catch((error: unknown) => [this.explain(error, 'is saved, but was not replayed')]);
-    print(this.#job, failures.length === 0 ? 'The saved recording replays.' : 'The recording is saved, but does not replay:');
+    print(this.#job, failures.length === 0 ? 'The saved recording replays.' : 'The saved recording does not replay:');
     for (const failure of failures) print(this.#job, `${failure}.`);
     return failures.length === 0;
   }

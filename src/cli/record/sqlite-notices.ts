@@ -6,7 +6,7 @@ import { describeProductionEngine, findOwnSqliteFiles } from '../../services/pro
 import { hasRows } from '../../services/stores/index.ts';
 import { print, type RecordJob } from './job.ts';
 
-const OWN_DATA = `So the recording may hold your login and personal data, does not replay in CI, and belongs in ${PRIVATE_FOLDER}. For CI, record in a fresh checkout, with made-up accounts.`;
+const OWN_DATA = `So the recording may contain your login and personal data, does not replay in CI, and belongs in ${PRIVATE_FOLDER}. For CI, record in a fresh checkout, with made-up accounts.`;
 
 export const isUntracked = (path: string): boolean => spawnSync('git', ['ls-files', '--error-unmatch', '--', path]).status !== 0;
 

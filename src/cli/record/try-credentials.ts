@@ -13,21 +13,18 @@ import type { Replays } from './replays.ts';
 
 const MOST_REQUESTS = 5;
 
-export const describeWithheld = (labels: readonly string[]): string =>
-  `No answer and no env file explains ${labels.map((label) => `${label} (${withheldVariableOf(label)})`).join(', ')}. Until a replay has shown what is needed, the file has only the variables in brackets.`;
-
 /** The addition has to be saved already, which gives its requests the names that `skip` refers to. Rejects with LC_INTERRUPTED. */
 export async function tryCredentials(job: RecordJob, replays: Replays, addition: Addition): Promise<TrialResult> {
   if (addition.credentials.size === 0) return { unneeded: new Map() };
   const { added } = job.target;
   const entries = addition.entries.map((entry, i) => ({ ...entry, name: added[i]?.name }));
-  print(job, 'Replaying the recording with and without those credentials.');
   try {
     return await findUnneededCredentials(addition.credentials, (omitted) =>
       replays.observe([...job.earlier, ...omitCredentials(entries, omitted)]),
     );
   } catch (error) {
-    return { unneeded: new Map(), doubt: replays.explain(error, 'is saved without the values of those credentials') };
+    const variables = Array.from(addition.credentials.keys(), (label) => `${withheldVariableOf(label)} for ${label}`).join(', ');
+    return { unneeded: new Map(), doubt: replays.explain(error, `is saved with variables in place of credentials: ${variables}`) };
   }
 }
 
@@ -37,12 +34,9 @@ export function printPrivateContent(job: RecordJob, { credentials, fields }: Add
   if (unneeded.size > 0) print(job, `Left out, because the replay works without them: ${[...unneeded.keys()].join(', ')}.`);
   if (kept.length > 0) print(job, `Saved with their values, because ${why}: ${kept.join(', ')}.`);
   if (fields.length > 0) print(job, `Saved as they were sent: ${fields.join(', ')}.`);
-  if (job.program.isCopy) print(job, 'The recording holds your login and values of your database, so git ignores it too.');
+  if (job.program.isCopy) print(job, 'The recording contains your login and values of your database, so git ignores it too.');
   else if (kept.length + fields.length > 0)
-    print(
-      job,
-      'If such a value is a real secret, put it into an env file, and replace it with {{env:NAME}} before you commit the recording.',
-    );
+    print(job, 'Before you commit, move any real secret among these to an env file, and write {{env:NAME}} in the recording.');
 }
 
 /** Names the secrets that no placeholder can stand for. `added` are the new entries with their secrets, and `saved` is the whole file. */
@@ -62,6 +56,6 @@ export function printSecretTraces(job: RecordJob, added: readonly Entry[], saved
   if (kept !== '')
     print(
       job,
-      `Earlier requests still hold a secret, because no placeholder fits: ${kept}. Edit them or record with --fresh before you commit.`,
+      `Earlier requests still contain a secret, because no placeholder fits: ${kept}. Edit them or record with --fresh before you commit.`,
     );
 }

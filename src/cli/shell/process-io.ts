@@ -9,6 +9,8 @@ import { CommandThread } from './supervision/command-thread.ts';
 
 const REDRAW_MS = 100;
 const PLAIN_LINE_MS = 10_000;
+/** The phase is shown after this much silence. The margin to ten seconds is for a busy machine. */
+const SILENCE_MS = { terminal: 500, plain: 8000 };
 /** The exit code of a process ended by SIGPIPE. */
 const READER_GONE = 141;
 /** The progress on the terminal's last line. It disappears before any other output. */
@@ -17,6 +19,9 @@ export class ProgressLine {
   readonly #now: () => number;
   #shown = false;
   #lastMs: number;
+  #outputMs = 0;
+  #phase = { text: '', startMs: 0 };
+  #timer: NodeJS.Timeout | undefined;
 
   constructor(stream: Pick<NodeJS.WriteStream, 'isTTY' | 'columns' | 'write'>, now: () => number = () => performance.now()) {
     this.#stream = stream;
@@ -25,19 +30,33 @@ export class ProgressLine {
   }
 
   show(text: string): void {
-    const terminal = this.#stream.isTTY === true;
-    const nowMs = this.#now();
-    if (nowMs - this.#lastMs < (terminal ? REDRAW_MS : PLAIN_LINE_MS)) return;
-    this.#lastMs = nowMs;
-    if (!terminal) {
-      this.#stream.write(`${text}\n`);
-      return;
-    }
-    this.#stream.write(`\r${text.slice(0, Math.max(20, (this.#stream.columns || 80) - 1))}\u001b[K`);
-    this.#shown = true;
+    if (this.#now() - this.#lastMs >= (this.#stream.isTTY ? REDRAW_MS : PLAIN_LINE_MS)) this.#draw(text);
   }
 
+  /** Keeps showing the phase and its duration whenever nothing else is printed, until the next phase or `stop`. */
+  showPhase(text: string): void {
+    if (text !== this.#phase.text) this.#phase = { text, startMs: this.#now() };
+    this.#timer ??= setInterval(() => {
+      if (this.#now() - this.#outputMs < (this.#stream.isTTY ? SILENCE_MS.terminal : SILENCE_MS.plain)) return;
+      this.#draw(this.#phase.text, ` (${Math.floor((this.#now() - this.#phase.startMs) / 1000)} s)`);
+    }, REDRAW_MS).unref();
+  }
+
+  #draw(text: string, suffix = ''): void {
+    const width = Math.max(20, (this.#stream.columns || 80) - 1);
+    this.#shown = this.#stream.isTTY === true;
+    this.#stream.write(this.#shown ? `\r${text.slice(0, width - suffix.length)}${suffix}\u001b[K` : `${text}${suffix}\n`);
+    [this.#lastMs, this.#outputMs] = [this.#now(), this.#now()];
+  }
+
+  stop(): void {
+    clearInterval(this.#timer);
+    this.clear();
+  }
+
+  /** Call this before any other output. */
   clear(): void {
+    this.#outputMs = this.#now();
     if (!this.#shown) return;
     this.#stream.write('\r\u001b[K');
     this.#shown = false;

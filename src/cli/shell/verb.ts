@@ -100,6 +100,8 @@ export interface Io {
   err(text: string): void;
   /** Shows the progress: on a terminal as a line that is redrawn, elsewhere as a plain line every ten seconds. */
   progress(text: string): void;
+  /** Like `progress`, but repeated with its duration until the next phase, so that the command is never silent for ten seconds. */
+  phase?(text: string): void;
   /**
    * Sets the report that is delivered when the command ends, however it ends. Null withdraws it. Absent if the command has no
    * thread of its own: it then calls `deliverReport` itself.

@@ -15,7 +15,7 @@ import type { Io, PendingReport, Verb } from './verb.ts';
 
 /** Messages from the command's thread to the main thread. */
 export type WorkerMessage =
-  | { readonly kind: 'out' | 'err' | 'progress'; readonly text: string }
+  | { readonly kind: 'out' | 'err' | 'progress' | 'phase'; readonly text: string }
   | { readonly kind: 'report'; readonly report: PendingReport | null }
   | { readonly kind: 'limit'; readonly limitMs: number }
   | { readonly kind: 'exit'; readonly code: number };
@@ -45,6 +45,7 @@ function workerIo(port: MessagePort, { flag: shared, width, reportWidth }: Worke
     out: (text) => tell({ kind: 'out', text }),
     err: (text) => tell({ kind: 'err', text }),
     progress: (text) => tell({ kind: 'progress', text }),
+    phase: (text) => tell({ kind: 'phase', text }),
     handOver: (report) => tell({ kind: 'report', report }),
     endAfter(limitMs) {
       tell({ kind: 'limit', limitMs });

@@ -55,7 +55,7 @@ function endedEarly(code: number, hasReport: boolean): readonly [text: string, e
 const services: ReadonlySet<string> = new Set(['watch', 'up', 'gossip', 'validate', 'recover']);
 
 interface Terminal extends Pick<Io, 'out' | 'err'> {
-  readonly line: { show(text: string): void; clear(): void };
+  readonly line: { show(text: string): void; showPhase(text: string): void; clear(): void; stop(): void };
 }
 
 export class CommandThread {
@@ -100,7 +100,8 @@ export class CommandThread {
     // The time zone of simulated services is one of the environment.
     const options = { workerData, stdin: true, stdout: this.#isJson, env: SHARE_ENV, resourceLimits: heapLimitsOf(name) } as const;
     this.#worker = new Worker(entry, options);
-    // What a user's definition prints must not precede the document.
+    // What a user's definition prints must not join the progress line, or precede the document.
+    for (const stream of [this.#worker.stdout, this.#worker.stderr]) stream.prependListener('data', () => terminal.line.clear());
     if (this.#isJson) this.#worker.stdout.pipe(process.stderr);
     this.#worker.on('message', (message: WorkerMessage) => this.#receive(message));
     // Messages may be on their way until the thread has exited, so its error waits for that.
@@ -122,6 +123,7 @@ export class CommandThread {
     else if (message.kind === 'report') this.#keepReport(message.report);
     else if (message.kind === 'limit') this.#endAfter(message.limitMs);
     else if (message.kind === 'progress') this.#terminal.line.show(message.text);
+    else if (message.kind === 'phase') this.#terminal.line.showPhase(message.text);
     else this.#terminal[message.kind](message.text);
   }
 
@@ -172,7 +174,7 @@ export class CommandThread {
   #end(code: number): void {
     this.#isOver = true;
     this.#watch.stop();
-    this.#terminal.line.clear();
+    this.#terminal.line.stop();
     process.exitCode = this.#deliverReport() ?? code;
     if (this.#readsInput) process.stdin.destroy();
     // What a user's module left behind, such as a timer, keeps nobody waiting for long. Until then, a late signal changes no exit code.

@@ -129,7 +129,7 @@ export async function recordRequests(program: RealProgram, options: RecordOption
     session.deployment.checkResources();
     // The Ctrl-C that has ended the recording does not end the replays. A second Ctrl-C ends the process.
     options.signal.addEventListener('abort', abortStart);
-    await options.conclude(replaysIn(session, repeatsSetup)).finally(session.deployment.checkResources);
+    await options.conclude(replaysIn(session, repeatsSetup, options.onStep)).finally(session.deployment.checkResources);
   } finally {
     life.abort();
     await session.close();

@@ -40,12 +40,14 @@ async function awaitEffect(session: Session, { ambientEffects }: RecordedProgram
 }
 
 /** Takes over a session that has recorded. With `repeatsSetup`, a seed may get other ids, as it will in `check`. */
-export function replaysIn(session: Session, repeatsSetup: boolean): ReplayAnew {
+export function replaysIn(session: Session, repeatsSetup: boolean, onStep?: (text: string) => void): ReplayAnew {
   let count = 0;
   return async (recorded, pausesMs) => {
     const { deployment, waiting, test } = session;
+    onStep?.('resetting the data');
     await deployment.client?.stop();
     await (count++ === 0 && repeatsSetup ? session.renew() : session.rewind(true));
+    onStep?.('sending the requests');
     const [states, failures] = [new ReplayedStates(session, recorded), new Map<string, string>()];
     const changes: Change[] = [];
     let failure: string | undefined;
