@@ -56,6 +56,7 @@ export async function withAttemptLog<T>(
 ): Promise<T> {
   const tried: BackendDraft[] = [];
   let best: BackendDraft | undefined;
+  let previousResult = '';
   const print = (lines: readonly string[]): void => {
     for (const line of lines) io.err(`  ${printable(redact(line)).slice(0, 400)}`);
   };
@@ -68,7 +69,9 @@ export async function withAttemptLog<T>(
       },
       onResult(exploration) {
         io.breathe(() => 'nothing was written');
-        print(describeResult(exploration));
+        const result = describeResult(exploration);
+        print(exploration.failure !== null && result.join() === previousResult ? ['the same failure'] : result);
+        previousResult = result.join();
       },
       onBest(draft) {
         best = draft;

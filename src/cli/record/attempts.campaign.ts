@@ -53,6 +53,13 @@ describe.skipIf(whyNoFence() !== null || programPath('nft') === null)('with the 
     expect(definition).toContain('port: 3002');
   });
 
+  it('a failure that each attempt repeats is logged once, and gets one piece of advice', async () => {
+    const { out } = await record(createProject({ 'server.js': "throw new Error('no licence');" }));
+    expect(out.match(/^ {2}web-1 does not start/gm)).toHaveLength(1);
+    expect(out).toContain('  the same failure\n');
+    expect(out.match(/correct its command|Change the `command`/g)).toHaveLength(1);
+  });
+
   it('the databases, their ports and their names are those that the service uses', async () => {
     const folder = createProject({ 'server.js': server("{ port: 6543, database: 'shop' }") }, { pg: '*', mysql2: '*', redis: '*' });
     const { definition } = await record(folder);

@@ -72,7 +72,7 @@ it('each phase from the start to the end is named', async () => {
     'starting the services',
     'running the command',
     'saving the recording',
-    'replaying the recording: sending the requests',
+    'replay 1 of the recording: sending the requests',
     'stopping the services',
   ]);
 });
@@ -81,8 +81,8 @@ it('an operation, a credential and a request that was left out are each named on
   const { out } = await record(fileWith(post('/old')), [
     entryOf(requestOf('POST /json?func=pay', {}, { cookie: 'wiki=0fAn0therProject' })),
   ]);
-  expect(out).toMatch(/^Saved 2 operations in \S+, including old\.$/m);
-  expect(out.match(/cookie wiki/g)).toHaveLength(1);
+  expect(out).toMatch(/^Saved 2 operations in \S+\.har\.$/m);
+  expect(out.match(/cookie wiki|pay {2}POST/g)).toEqual(['pay  POST', 'cookie wiki']);
   expect((await record(fileWith(), [])).out.match(/POST \/photos/g)).toHaveLength(1);
 });
 

@@ -106,7 +106,7 @@ async function replayAndReport(
   const names = programOf(job, entries).operations.map(({ name }) => name);
   printPrivateContent(job, addition, trial);
   printSecretTraces(job, omitCredentials(addition.entries, trial.unneeded), final.entries);
-  printSaved(job, names, log.shownNames);
+  printSaved(job, names, log.shownNames.union(new Set(job.earlier.map(({ name }) => name))));
   if (names.length > MOST_OPERATIONS)
     print(job, `A search takes at most ${MOST_OPERATIONS}: leave some out with \`recording: { skip: ['name*'] }\`.`);
   return concludeRecording(job, final, { operations: names, replays: await replays.confirm(entries), problem });
@@ -130,9 +130,9 @@ export async function recordAtProxy(job: RecordJob, written: NewDefinition | nul
   const earlier = job.earlier.length === 0 ? null : { entries: job.earlier, program: programOf(job, job.earlier) };
   let exit: number | null = null;
   let untried: Provisional | undefined;
-  let phase = '';
+  let [phase, replayCount] = ['', 0];
   const showPhase = (text: string): void => {
-    phase = untried === undefined ? text : `replaying the recording: ${text}`;
+    phase = replayCount === 0 ? text : `replay ${replayCount} of the recording: ${text}`;
     io.progress(phase);
   };
   await record(program, {
@@ -145,7 +145,7 @@ export async function recordAtProxy(job: RecordJob, written: NewDefinition | nul
     onClientFiles: (files) => job.undelivered.push(...deliverCommandOutput(files, args, io)),
     onReady(url, failures) {
       log.url = url;
-      if (earlier) io.out(`Replayed ${counted(earlier.program.operations.length, 'earlier operation')}. Use --fresh to start over.`);
+      if (earlier) io.out(`This adds to ${counted(earlier.program.operations.length, 'earlier operation')}. --fresh starts over.`);
       for (const failure of failures) io.out(`  ${oneLine(failure)}`);
       io.out(
         args.has('run')
@@ -170,8 +170,12 @@ export async function recordAtProxy(job: RecordJob, written: NewDefinition | nul
     },
     async conclude(replay) {
       if (untried !== undefined) {
+        const replays = new Replays(job, (recorded, pausesMs) => {
+          replayCount++;
+          return replay(recorded, pausesMs);
+        });
         const timer = setInterval(() => io.progress(phase), KEEP_ALIVE_MS);
-        exit = await replayAndReport(job, log, new Replays(job, replay), untried).finally(() => clearInterval(timer));
+        exit = await replayAndReport(job, log, replays, untried).finally(() => clearInterval(timer));
       }
       io.progress('stopping the services');
     },

@@ -43,6 +43,12 @@ describe('the process', () => {
     expect(await ended(child)).toEqual({ code: 130, out: 'three\n', err: expect.stringMatching(/^interrupted: \d+ rounds done\n$/) });
   });
 
+  it('names the phase on standard error while the command blocks its thread', { timeout: 60_000 }, async () => {
+    const child = slowProcess(`if (i === 1) io.phase('migrating'); ${breathes}`);
+    child.stderr?.once('data', () => child.kill('SIGINT'));
+    expect(await ended(child)).toMatchObject({ out: '', err: expect.stringMatching(/^migrating \(\d+ s\)\n/) });
+  });
+
   it('ends at the second Ctrl-C whatever it is doing', async () => {
     const child = slowProcess("if (i === 3) io.out('three');");
     child.stdout?.once('data', () => {

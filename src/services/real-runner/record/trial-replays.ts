@@ -44,7 +44,7 @@ export function replaysIn(session: Session, repeatsSetup: boolean, onStep?: (tex
   let count = 0;
   return async (recorded, pausesMs) => {
     const { deployment, waiting, test } = session;
-    onStep?.('resetting the data');
+    onStep?.('restarting the services');
     await deployment.client?.stop();
     await (count++ === 0 && repeatsSetup ? session.renew() : session.rewind(true));
     onStep?.('sending the requests');
