@@ -190,7 +190,7 @@ describe.skipIf(whyNoFence() !== null)('a recording', { timeout: 300_000 }, () =
     const client = `await fetch(process.env.BASE_URL + '/download');
       const headers = { connection: 'Upgrade', upgrade: 'h2c', 'content-encoding': 'gzip' };
       (await import('node:http')).request(process.env.BASE_URL + '/buy', { method: 'POST', headers }, () => process.exit()).end((await import('node:zlib')).gzipSync('two lamps'));`;
-    expect((await recordClient(folder, client)).out).toContain('program.recording.har: getDownload, buy.');
+    expect((await recordClient(folder, client)).out).toMatch(/getDownload {2}GET.*buy {2}POST.*Saved 2 operations/s);
     expect(readFileSync(join(folder, 'program.recording.har'), 'utf8')).toContain('two lamps');
   });
 

@@ -84,7 +84,7 @@ export function saveRecording(job: Pick<RecordJob, 'target' | 'readPrivateValues
 }
 
 /** Names only the operations that the user has not seen yet. */
-export function printSaved(job: RecordJob, names: readonly string[], shownNames: ReadonlySet<string | undefined>): void {
+export function printSaved(job: RecordJob, names: readonly string[], shownNames: ReadonlySet<string>): void {
   const others = names.filter((name) => !shownNames.has(name)).join(', ');
   print(job, `Saved ${counted(names.length, 'operation')} in ${job.target.path}${others && `, including ${others}`}.`);
 }

@@ -106,7 +106,7 @@ async function replayAndReport(
   const names = programOf(job, entries).operations.map(({ name }) => name);
   printPrivateContent(job, addition, trial);
   printSecretTraces(job, omitCredentials(addition.entries, trial.unneeded), final.entries);
-  printSaved(job, names, log.shownNames.union(new Set(job.earlier.map(({ name }) => name))));
+  printSaved(job, names, new Set([...log.shownNames, ...programOf(job, job.earlier).names]));
   if (names.length > MOST_OPERATIONS)
     print(job, `A search takes at most ${MOST_OPERATIONS}: leave some out with \`recording: { skip: ['name*'] }\`.`);
   return concludeRecording(job, final, { operations: names, replays: await replays.confirm(entries), problem });
