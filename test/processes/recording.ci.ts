@@ -107,6 +107,14 @@ describe.skipIf(whyNoFence() !== null)('a recording', { timeout: 300_000 }, () =
     expect(recordedShop(folder).recording?.program?.notTested).toEqual(['messages over WebSockets, which are not recorded']);
   });
 
+  it('names a slow `setup` step while it runs, and Ctrl-C interrupts that step', async () => {
+    const folder = writeProject({ 'server.cjs': service(LOST_UPDATE), 'schema.sql': 'SELECT pg_sleep(600)', 'program.mjs': DEFINITION });
+    const { child, ended } = commandIn(folder).started('record ./program.mjs');
+    onTestFinished(() => void child.kill());
+    child.stderr?.on('data', (data) => /^setup: .*schema\.sql \(\d+ s\)$/m.test(String(data)) && child.kill('SIGINT'));
+    expect(await ended).toMatchObject({ code: 130, out: '', err: expect.not.stringContaining('LC_BUG') });
+  });
+
   it('names the credential that changes a row and the name that is gone, and keeps no data of an answer', async () => {
     const handler = `await sql('INSERT INTO posts (author) VALUES ($1)', [request.headers['x-badge'] ? 'ann' : 'guest']);
       response.write('{"phone":"555-0100"}');`;

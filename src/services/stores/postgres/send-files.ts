@@ -119,7 +119,8 @@ async function runSession(pg: Pg, url: string, parts: readonly SqlFile[]): Promi
   const { path, database } = parts[0] as SqlFile;
   const connectionString = database === undefined ? url : Object.assign(new URL(url), { pathname: `/${database}` }).href;
   const client = new pg.Client({ connectionString, ssl: false });
-  await client.connect();
+  // A lost connection also rejects the running query, which reports the failure.
+  await client.on('error', () => undefined).connect();
   try {
     for (const part of parts) await sendFile(pg, client, part);
     if (client.getTransactionStatus() === 'T')
