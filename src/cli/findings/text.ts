@@ -57,7 +57,7 @@ export function findingText(io: Io, report: Report, reported: ReportedFinding, p
     // The name of a finding with an `exactName` would also accept another finding.
     ...(hasOperations && (layout.isVerbose || isSingle || finding.exactName !== undefined) ? [howToAccept(finding)] : []),
     seed === null ? `Check your fix: ${rerun}` : `Seed ${seed}; again: ${rerun}`,
-    ...(seed === null && !layout.isVerbose ? [] : furtherCommands).map(({ label, text }) => `${label}: ${text}`),
+    ...furtherCommands.map(({ label, text }) => `${label}: ${text}`),
   ];
   return [...body, ...commands.map((line) => (isSingle ? line : INDENT + line))].join('\n');
 }
