@@ -5,12 +5,14 @@
 import {
   bestRemedyLines,
   causeLines,
+  causeSentence,
   describeHarm,
   describeRequests,
   folderOfCause,
   hasPlainCause,
   placesOfCause,
   remedyLines,
+  stepLines,
 } from '../../services/findings/index.ts';
 import { type DescribedFinding, headlineOf, minorReasonOf, type Remedy } from '../../services/race-search/index.ts';
 import { cutTo, firstLines, wrap } from '../../verdicts/report/index.ts';
@@ -20,6 +22,8 @@ import type { Io } from '../shell/verb.ts';
 export interface Layout {
   readonly width: number;
   readonly isVerbose: boolean;
+  /** For the later findings of a long report: each step gets one line. */
+  readonly isCompact?: boolean;
 }
 
 /** The run of a finding within `most` lines, which is infinite with `--verbose`. */
@@ -58,7 +62,7 @@ export function minorLine(finding: DescribedFinding, position: string): string {
   return `FINDING ${position}  ${finding.name}  ${minorReasonOf(finding)}. ${describeHarm(finding)}${place ? `, at ${place}` : ''}`;
 }
 
-function shortLines(finding: DescribedFinding, run: RunLines, width: number): readonly string[] {
+function shortLines(finding: DescribedFinding, run: RunLines, { width, isCompact }: Layout): readonly string[] {
   const { cause, details, otherHarm, fault, remedies = [] } = finding;
   const paragraph = (text: string, most: number): readonly string[] => firstLines(wrap(INDENT, text, INDENT, width), most, width);
   const requests = describeRequests(finding);
@@ -80,7 +84,8 @@ function shortLines(finding: DescribedFinding, run: RunLines, width: number): re
   return [
     // One word, such as a body of JSON, may be longer than a screen.
     ...text.map((line) => cutTo(line, 2 * width)),
-    ...causeLines(finding, width, true),
+    ...(hasPlainCause(finding) ? [] : causeSentence(finding, width)),
+    ...stepLines(finding, width, isCompact),
     ...(needsRun ? indented(run(RUN_LINES)) : []),
     ...bestRemedyLines(remedies.map(withShortPaths), width, INDENT),
   ];
@@ -90,7 +95,7 @@ function shortLines(finding: DescribedFinding, run: RunLines, width: number): re
 export function findingLines(finding: DescribedFinding, position: string, run: RunLines, layout: Layout): readonly string[] {
   const { width, isVerbose } = layout;
   const title = `FINDING ${position}  ${finding.name}`;
-  if (!isVerbose) return [title, ...shortLines(finding, run, width)];
+  if (!isVerbose) return [title, ...shortLines(finding, run, layout)];
   return [
     title,
     ...wrap(INDENT, describeHarm(finding), INDENT, width),

@@ -17,6 +17,8 @@ import type { Report, ReportedFinding, Summary } from './report.ts';
 
 const INDENT = '  ';
 const REVIEW_BESIDE_FINDINGS = 3;
+/** With more findings, only the first shows the statement below each line of code. */
+const MOST_WITH_STATEMENTS = 4;
 const BELOW_VERDICT = '        ';
 
 export const howToAccept = (finding: DescribedFinding): string => `If this is intended: ${acceptLine(exactNameOf(finding))}`;
@@ -66,12 +68,14 @@ export function findingText(io: Io, report: Report, reported: ReportedFinding, p
 function showFindings(io: Io, report: Report, layout: Layout): void {
   const isShort = (index: number): boolean =>
     index > 0 && !layout.isVerbose && minorReasonOf((report.findings[index] as ReportedFinding).finding) !== undefined;
+  const isLong = report.findings.filter((_, index) => !isShort(index)).length > MOST_WITH_STATEMENTS;
   for (const [index, reported] of report.findings.entries()) {
+    const ownLayout = { ...layout, isCompact: isLong && index > 0 };
     if (!isShort(index) || !isShort(index - 1)) io.out('');
     if (reported.finding.isOtherRace && report.findings[index - 1]?.finding.isOtherRace !== true)
       io.out('Other findings, not the target of --only:');
     const position = String(index + 1);
-    io.out(isShort(index) ? minorLine(reported.finding, position) : findingText(io, report, reported, position, layout));
+    io.out(isShort(index) ? minorLine(reported.finding, position) : findingText(io, report, reported, position, ownLayout));
   }
 }
 

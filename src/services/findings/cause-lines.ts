@@ -54,7 +54,9 @@ export function describeSender({ requests = [], cause }: DescribedFinding, { ope
   return calls.length > 1 ? `job of ${sender}` : comesFirst ? 'background job' : 'another job';
 }
 
-function stepLines(finding: DescribedFinding, statements: readonly BlamedStatement[], width: number): readonly string[] {
+/** With `isCompact`, a step has one line: its code, or else its statement. */
+export function stepLines(finding: DescribedFinding, width: number, isCompact = false): readonly string[] {
+  const statements = finding.cause?.statements ?? [];
   const senders = statements.map((statement) => describeSender(finding, statement));
   const senderWidth = Math.max(0, ...senders.map(({ length }) => length));
   const textOf = ({ text, excerpt = text }: BlamedStatement): string => excerpt;
@@ -66,8 +68,9 @@ function stepLines(finding: DescribedFinding, statements: readonly BlamedStateme
     if (twin !== undefined) return `${head}the same statement as step ${statements.indexOf(twin) + 1}`;
     const code = atPlace.length === 0 ? (statement.source?.code?.replace(/ {2,}/g, ' ') ?? null) : null;
     if (code === null && head.length + text.length <= width) return head + text;
-    const first = code === null ? head.trimEnd() : head + cutTo(code, Math.max(SHORTEST_CODE, width - head.length));
-    return [first, ...wrap(BELOW_STEP, text, BELOW_STEP + INDENT, width)];
+    const withHead = (rest: string): string => head + cutTo(rest, Math.max(SHORTEST_CODE, width - head.length));
+    if (isCompact) return withHead(code ?? text);
+    return [code === null ? head.trimEnd() : withHead(code), ...wrap(BELOW_STEP, text, BELOW_STEP + INDENT, width)];
   });
 }
 
@@ -75,10 +78,11 @@ function stepLines(finding: DescribedFinding, statements: readonly BlamedStateme
 export const hasPlainCause = ({ cause }: DescribedFinding): boolean =>
   cause?.statements.length === 3 && PLAIN_KINDS.includes(cause.kind) && !cause.explanation.includes('. ');
 
-/** The explanation, unless `isShort` and the cause is plain, and then the steps. Empty if the cause is not known. */
-export function causeLines(finding: DescribedFinding, width: number, isShort = false): readonly string[] {
-  const { cause } = finding;
-  if (cause === undefined) return [];
-  const explanation = wrap(INDENT, `Cause: ${cause.kind}. ${cause.explanation}`, INDENT + INDENT, width);
-  return [...(isShort && hasPlainCause(finding) ? [] : explanation), ...stepLines(finding, cause.statements, width)];
-}
+/** Empty if the cause is not known. */
+export const causeSentence = ({ cause }: DescribedFinding, width: number): readonly string[] =>
+  cause === undefined ? [] : wrap(INDENT, `Cause: ${cause.kind}. ${cause.explanation}`, INDENT + INDENT, width);
+
+export const causeLines = (finding: DescribedFinding, width: number): readonly string[] => [
+  ...causeSentence(finding, width),
+  ...stepLines(finding, width),
+];

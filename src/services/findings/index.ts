@@ -1,4 +1,14 @@
-export { causeLines, describeHarm, describeRequests, describeSender, folderOfCause, hasPlainCause, placesOfCause } from './cause-lines.ts';
+export {
+  causeLines,
+  causeSentence,
+  describeHarm,
+  describeRequests,
+  describeSender,
+  folderOfCause,
+  hasPlainCause,
+  placesOfCause,
+  stepLines,
+} from './cause-lines.ts';
 export { describeProgress, describeScope, describeStop } from './coverage-lines.ts';
 export { causeKeyOf, FindingList } from './finding-list.ts';
 export type { AcceptedFinding, JudgedSearch, RolloutCoverage, SearchOutcome } from './outcome.ts';

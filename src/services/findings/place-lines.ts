@@ -37,6 +37,7 @@ export function placeLines(places: readonly Place[] = [], most: number): readonl
   const lines = [...groups].flatMap(([state, alike]) => {
     const all = [...new Set(alike.map(describePlace))];
     const named = all.slice(0, most);
+    if (most === 1) return `${all[0]}${all.length > 1 ? ` (and ${all.length - 1} more)` : ''}: ${state}`;
     const rest = named.length < all.length ? [`and ${all.length - named.length} more (--verbose lists all)`] : [];
     return [state, ...[...named, ...rest].map((line) => `- ${line}`)];
   });

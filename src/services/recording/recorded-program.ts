@@ -11,6 +11,7 @@ import {
   stateBefore,
 } from '../experiments/index.ts';
 import { describeRequest, type Recording } from './entry.ts';
+import { selectorsOf } from './names.ts';
 import { describeHiddenValues } from './placeholders.ts';
 import { isCallback } from './provider-requests.ts';
 import { operationResultOf } from './refusals.ts';
@@ -90,6 +91,7 @@ export class RecordedProgram implements RecordedOperations {
       ({ name, entry: { request, effects, variables }, isRefused, isAction, isLogin, isLogout, hasOwnEffects, winners }) => ({
         name,
         request: describeRequest(request),
+        selectors: selectorsOf(request),
         failureHint: describeHiddenValues(request, variables),
         isMinor:
           views.has(name) || isLogin || isLogout || (effects?.every(isOfSessionOrCache) === true && !hasOwnEffects && winners.length === 0),

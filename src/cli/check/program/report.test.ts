@@ -340,7 +340,7 @@ describe('a finding with a cause and remedies', () => {
   });
 
   it('fits 100 lines with six others, counting the lines of the search', () => {
-    const findings = many(7);
+    const findings = many(7, { harm: 'a harm that needs two lines '.repeat(5), remedies: [{ ...index, advice: 'Lock. '.repeat(25) }] });
     const { earlyOut, out } = report({ findings }, '', { early: findings });
     expect((earlyOut + out).split('\n').length).toBeLessThanOrEqual(100);
   });

@@ -1,13 +1,18 @@
 /** Explains a diagnosis in one sentence, and lists the statements that it blames. */
 
-import { columnKey, connectionOf } from '../../dependencies/index.ts';
+import { columnKey, connectionOf, intersects, nameOfFact } from '../../dependencies/index.ts';
+import type { ServiceStep } from '../../steps/index.ts';
 import { excerptOfStep, hasKeys, remediesOf } from '../../stores/index.ts';
+import type { Line } from '../effects/difference.ts';
+import { leavesOf } from '../effects/values.ts';
 import type { BlamedSteps, Cause } from '../judge/remedy.ts';
 import { discrepanciesOf } from '../report/harm/discrepancies.ts';
 import { tellingPathsOf } from '../report/harm/field-words.ts';
 import { subjectOf } from '../terms/statements.ts';
 import { differingFacts } from './damage.ts';
 import { type Diagnosis, damagingStepOf, type RaceKind } from './diagnosis.ts';
+
+const MOST_COLUMNS = 2;
 
 function explain({ kind, party, other, first, harmful, subjects, objection }: Diagnosis): string {
   const { operation } = party;
@@ -59,23 +64,27 @@ export function blamedStepsOf(diagnosis: Diagnosis): BlamedSteps {
   return { first: diagnosis.first === harmful ? undefined : diagnosis.first, rival: diagnosis.rival, harmful };
 }
 
-/** The columns that differ from the serial run, and those by which the first read chooses the rows that an insert then adds to. */
-function conflictingColumnsOf({ objection, first, harmful }: Diagnosis): readonly string[] {
-  const discrepancies = objection.kind === 'effects' ? discrepanciesOf(objection.difference) : [];
-  const differing = discrepancies.flatMap(({ line, fields }) =>
-    (fields.length > 0 ? fields.map(({ path }) => path) : tellingPathsOf(line))
-      .slice(0, 2)
-      .map((path) => path.slice(line.fact.scope.length + 1)),
+/** For an UPDATE: the columns that differ from the serial run, or else those that have changed. An INSERT also keeps those of the check. */
+function conflictingColumnsOf({ objection, first }: Diagnosis, step: ServiceStep): readonly string[] {
+  const difference = objection.kind === 'effects' || objection.kind === 'results' ? objection.difference : undefined;
+  const isOfStep = ({ fact }: Line): boolean => intersects(step.writes, [nameOfFact(fact)]);
+  const columnsOf = ({ fact }: Line, paths: readonly string[]): readonly string[] =>
+    paths.slice(0, MOST_COLUMNS).map((path) => columnKey(path.slice(fact.scope.length + 1)));
+  const changedIn = (line: Line): readonly string[] => {
+    const before = leavesOf(line.fact.before, line.fact.scope);
+    return tellingPathsOf(line).filter((path) => String(before.get(path)) !== line.leaves.get(path));
+  };
+  const differing = (difference ? discrepanciesOf(difference) : []).flatMap(({ line, fields }) =>
+    isOfStep(line) ? columnsOf(line, fields.length > 0 ? fields.map(({ path }) => path) : changedIn(line)) : [],
   );
-  const isInsert = harmful?.accesses.some(({ action }) => action === 'insert') === true;
-  const checked = (first?.accesses ?? []).flatMap(({ where }) => Object.keys(where));
-  const focused = 'difference' in objection ? (objection.difference.focus?.columns ?? []) : [];
-  return (isInsert ? [...checked, ...differing] : differing.length > 0 ? differing : focused).map(columnKey);
+  const changed = (difference?.actual ?? []).filter(isOfStep).flatMap((line) => columnsOf(line, changedIn(line)));
+  const isInsert = step.accesses.some(({ action }) => action === 'insert');
+  const checked = isInsert ? (first?.accesses ?? []).flatMap(({ where }) => Object.keys(where).map(columnKey)) : [];
+  return [...checked, ...(differing.length > 0 || checked.length > 0 ? differing : changed)];
 }
 
 export function causeOf(diagnosis: Diagnosis): Cause {
   const steps = blamedStepsOf(diagnosis);
-  const columns = conflictingColumnsOf(diagnosis);
   const statements = (['first', 'rival', 'harmful'] as const).flatMap((role) => {
     const earlier =
       role === 'first' && diagnosis.kind === 'read in earlier request'
@@ -83,7 +92,7 @@ export function causeOf(diagnosis: Diagnosis): Cause {
         : undefined;
     const [step, operation] = [steps[role], earlier ?? (role === 'rival' ? diagnosis.other : diagnosis.party).operation];
     if (step === undefined) return [];
-    const excerpt = excerptOfStep(step, columns);
+    const excerpt = excerptOfStep(step, conflictingColumnsOf(diagnosis, step));
     return {
       operation,
       role,

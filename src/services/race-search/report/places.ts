@@ -14,7 +14,7 @@ export interface Place {
   readonly kind: 'read' | 'lock-order' | 'half-done';
   /** The operations that send the statement. */
   readonly operations: readonly string[];
-  /** The method and path of the first operation. Null if that operation was not recorded. */
+  /** The method and path of the first operation. Null if that operation sends no HTTP request. */
   readonly request: string | null;
   readonly statement: string;
   readonly source: SourceLine | null;

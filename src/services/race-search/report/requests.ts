@@ -15,18 +15,21 @@ function routesIn(requests: readonly string[]): string | null {
   return [...named.slice(0, MOST_ROUTES), ...(named.length > MOST_ROUTES ? ['...'] : [])].join(', then ') || null;
 }
 
-function requestsOf({ starts, profiles }: Survey, { evidence, cause }: ComparisonFinding): readonly FindingRequest[] {
-  const { experiment, outcome } = evidence;
-  const routeOf = (operation: string, id?: number): string | null =>
-    starts.recorded?.operations.find(({ name }) => name === operation)?.request ??
-    routesIn(outcome?.answers.find((answer) => answer.id === id)?.requests ?? []) ??
-    routesIn(profiles.get(operation)?.found.outcome.answers[0]?.requests ?? []);
+/** `sent` are the requests of the call in question. Without them, those of the operation's first success count. */
+export function routeOf({ starts, profiles }: Survey, operation: string, sent: readonly string[] = []): string | null {
+  const { request, selectors = [] } = starts.recorded?.operations.find(({ name }) => name === operation) ?? {};
+  if (request !== undefined) return selectors.length === 0 ? request : `${request}?${selectors.join('&')}`;
+  return routesIn(sent) ?? routesIn(profiles.get(operation)?.found.outcome.answers[0]?.requests ?? []);
+}
+
+function requestsOf(survey: Survey, { evidence: { experiment, outcome }, cause }: ComparisonFinding): readonly FindingRequest[] {
+  const sentBy = (id: number): readonly string[] | undefined => outcome?.answers.find((answer) => answer.id === id)?.requests;
   const earlier = (cause?.statements ?? []).filter((statement) =>
     experiment.calls.every(({ operation }) => operation !== statement.operation),
   );
   return [
-    ...experiment.calls.map(({ operation, id }) => ({ operation, route: routeOf(operation, id) })),
-    ...earlier.map(({ operation }) => ({ operation, route: routeOf(operation), isEarlier: true as const })),
+    ...experiment.calls.map(({ operation, id }) => ({ operation, route: routeOf(survey, operation, sentBy(id)) })),
+    ...earlier.map(({ operation }) => ({ operation, route: routeOf(survey, operation), isEarlier: true as const })),
   ];
 }
 

@@ -6,6 +6,7 @@ import type { ServiceStep } from '../../steps/index.ts';
 import { isSqlServer } from '../../stores/index.ts';
 import { type ComparisonFinding, type ReviewItem, withAliases } from '../judge/finding.ts';
 import { OBSTACLES, type Obstacle, type ObstacleId, type Place } from '../report/places.ts';
+import { routeOf } from '../report/requests.ts';
 import type { Profile, Survey } from '../survey/survey.ts';
 import { swappingEdits } from '../survey/values/other-values.ts';
 import { inOneTransaction, isSameStatement, statementOf } from '../terms/statements.ts';
@@ -147,7 +148,7 @@ export function describePlaces(survey: Survey, list: PlaceList, state: SearchSta
     return {
       kind,
       operations,
-      request: survey.starts.recorded?.operations.find(({ name }) => name === operations[0])?.request ?? null,
+      request: routeOf(survey, operations[0] as string),
       statement: withoutValues(step),
       source: step.line ?? null,
       following: [...new Set(following)],
