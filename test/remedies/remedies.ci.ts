@@ -38,7 +38,8 @@ describe('in the simulator', { timeout: 600_000 }, () => {
     expect(of('register').remedies?.[0]).toMatchObject({
       code: ['CREATE UNIQUE INDEX user_email_unique ON "user" (lower("eMail"));'],
       query: 'SELECT lower("eMail"), count(*) FROM "user" WHERE "eMail" IS NOT NULL GROUP BY lower("eMail") HAVING count(*) > 1;',
-      result: expect.stringMatching(/^Tried in \d+ orders: the race was gone.*error 23505/),
+      result: expect.stringMatching(/^Tried in \d+ orders: the race was gone/),
+      followUp: expect.stringContaining('error 23505'),
     });
     expect(of('subscribe').remedies?.[0]?.code[0]).toContain("(user_id) WHERE phase = 'active'");
     expect(of('tag').remedies?.at(-1)?.result).toBe('It breaks a serial run with error 23505 (tag, then copyTags).');
@@ -106,6 +107,31 @@ describe.skipIf(whyNoFence() !== null)('on real processes', { timeout: 600_000 }
     ]);
   });
 
+  it.each([
+    [1, 'Retry the whole transaction after error 40001.'],
+    [5, undefined],
+  ])('a serializable transaction is asked for a retry only if it has none (%i attempts)', async (attempts, followUp) => {
+    const handler = `for (let attempt = 1; ; attempt++) {
+  const client = await pool.connect();
+  try {
+    await client.query('BEGIN');
+    if ((await client.query('SELECT count(*) FROM seats WHERE room_id = 1')).rows[0].count >= 1) response.statusCode = 409;
+    else await client.query('INSERT INTO seats (room_id) VALUES (1)');
+    await client.query('COMMIT');
+    break;
+  } catch (error) {
+    await client.query('ROLLBACK');
+    if (attempt === ${attempts}) throw error;
+  } finally { client.release(); }
+}`;
+    const folder = writeProject({
+      'server.cjs': service(handler),
+      'schema.sql': 'CREATE TABLE seats (id serial PRIMARY KEY, room_id int)',
+    });
+    const [remedy] = (await search(programIn(folder, shop), { triesRemedies })).findings[0]?.remedies ?? [];
+    expect([remedy?.kind, remedy?.status, remedy?.followUp]).toEqual(['serializable', 'works', followUp]);
+  });
+
   it('a `prepare` that fails in a trial leaves the search complete', async () => {
     let isTrying = false;
     const prepare = ({ url }: { readonly url: string }) => {
@@ -134,7 +160,7 @@ await writer.query('UPDATE stock SET amount = $1', [amount - 1]); } }['POST /buy
     const { findings } = await search(programIn(folder, shop), { triesRemedies });
     expect(findings[0]?.remedies?.[0]).toMatchObject({
       status: 'not-tried',
-      advice: expect.stringMatching(/from the SELECT at \S*server\.cjs:5 to the UPDATE at line 6 in one transaction/),
+      advice: expect.stringMatching(/server\.cjs:5 reads .* one transaction from the SELECT at line 5 to the UPDATE at line 6/),
       result: 'The service does not keep one connection for these statements.',
     });
   });

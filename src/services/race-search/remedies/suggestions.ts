@@ -85,7 +85,7 @@ function atomicUpdate(terms: Terms): Suggestion {
   const canRetry = first !== harmful && !isConditional(harmful) && !outlineOfStep(harmful).isUpsert;
   if (terms.isDamageElsewhere && !canRetry) return sharedLock(terms);
   if (terms.isDamageElsewhere) return ['conditional-update', `Make ${later} ${retry}${claimFirst(terms)}`, 'condition'];
-  const alternative = canRetry ? ` Or make it ${retry}` : '';
+  const alternative = canRetry ? ' Or use optimistic locking.' : '';
   const advice = `Let ${later} compute ${fields} ${how}, and write only what the request changes.${alternative}`;
   return isAtomicUpdate(harmful) ? ['conditional-update', advice] : ['conditional-update', advice, 'compute'];
 }

@@ -98,6 +98,7 @@ it.each<[string, Conditions, RegExp]>([
   ['only another race shows', { hasNoRace: true, losesPoints: 'later' }, /^not-tried: The race did not show/],
   ['an update of a row without a key is no change', { updatesRowWithoutKey: true }, /^works/],
   ['the database refuses the remedy', { obstacle: 'the database has refused it' }, /^fails/],
+  ['an isolation level comes too late', { obstacle: 'the database has refused SET TRANSACTION ISOLATION LEVEL' }, /^not-tried/],
   ['the same order keeps other damage', { losesPoints: 'always' }, /^works: .*not enough alone: .* points/],
   ['an error becomes wrong data', { losesPoints: 'always', loserFails: true }, /^fails: .*same order leaves wrong data in points/],
   ['a code has expired before the control run', { refuses: () => true }, /^not-tried: .*expired/],

@@ -243,7 +243,8 @@ export class RemedyTrial {
   *#runSerially(experiment: Experiment, tables?: readonly string[]): Work<Trial> {
     const trial = yield* this.#survey.runUnlessKnown(experiment);
     const { obstacle = null } = trial.outcome.patchReport ?? {};
-    const isRefused = this.#patch?.kind === 'migration' || obstacle?.startsWith('the database has refused');
+    // An isolation level comes too late if an ORM has read its schema in the transaction. The fixed code would set the level earlier.
+    const isRefused = this.#patch?.kind === 'migration' || /^the database has refused (?!SET TRANSACTION)/.test(obstacle ?? '');
     if (obstacle !== null) throw new Ending(isRefused ? 'fails' : 'not-tried', obstacle);
     const [error] = this.#newErrorsIn({
       steps: trial.outcome.steps.filter(({ reads }) => tables === undefined || intersects(reads, tables)),
