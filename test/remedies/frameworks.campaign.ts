@@ -80,10 +80,10 @@ describe.skipIf(whyNoFence() !== null).each(SERVICES)('$framework on $store (nee
     const [finding] = racy.findings as [JsonFinding];
     const remedies = remediesOf(finding);
     const lines = bestRemedyLines(remedies, 100, '  ');
-    console.log(lines.join('\n')); // REMOVE
     expect(lines.length, lines.join('\n')).toBeLessThanOrEqual(4);
     for (const fix of fixes.filter((each) => FIXES[each].operation === operation)) {
-      const { kind, status } = FIXES[fix];
+      const { kind } = FIXES[fix];
+      const status = fix === service.untried ? 'not-tried' : FIXES[fix].status;
       const remedy = remedies.find((each) => each.kind === kind);
       expect(remedy, JSON.stringify(remedies)).toMatchObject({ status, inFramework: expect.stringContaining(`In ${framework}, `) });
       expect(remedy?.inFramework).toContain(calls[fix]);

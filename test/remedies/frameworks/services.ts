@@ -20,6 +20,8 @@ export interface Service {
   install(folder: string): void;
   /** For each fix, the call that the advice has to name and that the service's source has to contain. */
   readonly calls: { readonly [fix in Fix]?: string };
+  /** A fix that is only suggested here, although other frameworks get a trial of it. */
+  readonly untried?: Fix;
 }
 
 /** The command runs unless `result` exists. */
@@ -93,8 +95,10 @@ export const SERVICES: readonly Service[] = [
       runOnce('target/dependency', 'mvn -B -q dependency:copy-dependencies')(folder);
       execSync('javac -proc:none -cp "target/dependency/*" -d target Shop.java', { cwd: folder, stdio: 'pipe' });
     },
-    calls: sqlCalls('LockModeType.PESSIMISTIC_WRITE', 'executeUpdate()', 'hibernate.connection.isolation',
-      'createNativeQuery(', 'on conflict do nothing') },
+    calls: { lock: 'LockModeType.PESSIMISTIC_WRITE', compute: 'executeUpdate()', isolation: 'hibernate.connection.isolation',
+      index: '@UniqueConstraint', upsert: 'on conflict do nothing' },
+    // JDBC sends BEGIN in one batch with the first query, so a trial cannot add a statement between them.
+    untried: 'isolation' },
   { framework: 'GORM', store: 'postgres', folder: 'gorm', command: 'target/shop',
     install: (cwd) => void execSync('go build -buildvcs=false -o target/shop .', { cwd, stdio: 'pipe' }),
     calls: sqlCalls('clause.Locking{Strength: "UPDATE"}', 'gorm.Expr(', 'sql.LevelSerializable',

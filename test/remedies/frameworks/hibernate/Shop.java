@@ -6,6 +6,7 @@ import java.util.concurrent.Executors;
 import org.hibernate.Session;
 import org.hibernate.SessionFactory;
 import org.hibernate.cfg.Configuration;
+import org.hibernate.exception.ConstraintViolationException;
 
 /** Serves POST /NAME with the case of that name. A case returns false to refuse. */
 public class Shop {
@@ -17,6 +18,9 @@ public class Shop {
 
   @Entity(name = "Member") @Table(name = "members")
   public static class Member { @Id @GeneratedValue(strategy = GenerationType.IDENTITY) Integer id; String name = "ann"; }
+
+  @Entity(name = "UniqueMember") @Table(name = "members", uniqueConstraints = @UniqueConstraint(columnNames = "name"))
+  static class UniqueMember { @Id Integer id; String name; }
 
   @Entity(name = "Tag") @Table(name = "tags")
   public static class Tag { @Id String name = "new"; }
@@ -30,13 +34,9 @@ public class Shop {
         if (session.createQuery("select count(*) from Booking where room_id = 1", Long.class).getSingleResult() >= 1) return false;
         session.persist(new Booking());
       }
-      case "join" -> {
+      case "join", "join_index" -> {
         if (!session.createQuery("from Member where name = 'ann'", Member.class).list().isEmpty()) return false;
         session.persist(new Member());
-      }
-      case "join_statement" -> {
-        session.createNativeQuery("SELECT pg_advisory_xact_lock(hashtext('members'))", Object.class).getResultList();
-        return handle("join", session);
       }
       case "tag" -> {
         if (session.find(Tag.class, "new") == null) session.persist(new Tag());
@@ -54,6 +54,7 @@ public class Shop {
     try {
       return factory.fromTransaction(session -> handle(name, session)) ? 200 : 409;
     } catch (RuntimeException error) {
+      if (name.equals("join_index") && error instanceof ConstraintViolationException) return 409;
       for (Throwable cause = error; cause != null && name.equals("book_isolation"); cause = cause.getCause())
         if (cause instanceof SQLException sql && "40001".equals(sql.getSQLState())) return statusOf(name, factory);
       return 500;
@@ -68,6 +69,9 @@ public class Shop {
         .setProperty("hibernate.connection.username", env.get("PGUSER"))
         .setProperty("hibernate.connection.password", env.getOrDefault("PGPASSWORD", ""));
     if ("isolation".equals(env.get("FIX"))) configuration.setProperty("hibernate.connection.isolation", "SERIALIZABLE");
+    if ("index".equals(env.get("FIX")))
+      new Configuration().addProperties(configuration.getProperties()).setProperty("hibernate.hbm2ddl.auto", "update")
+          .addAnnotatedClass(UniqueMember.class).buildSessionFactory().close();
     for (var entity : Shop.class.getClasses()) configuration.addAnnotatedClass(entity);
     var factory = configuration.buildSessionFactory();
     var server = HttpServer.create(new InetSocketAddress("127.0.0.1", Integer.parseInt(env.get("PORT"))), 0);

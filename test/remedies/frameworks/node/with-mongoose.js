@@ -5,7 +5,7 @@ const DUPLICATE_KEY = 11000;
 const memberSchema = new mongoose.Schema({ name: String });
 if (process.env.FIX === 'index')
   memberSchema.index({ name: 1 }, { name: 'name_unique', unique: true, partialFilterExpression: { name: { $exists: true } } });
-await mongoose.connect(process.env.MONGODB_URI);
+await mongoose.connect(process.env.MONGODB_URL);
 const Item = mongoose.model('Item', new mongoose.Schema({ _id: Number, stock: Number }));
 const Member = mongoose.model('Member', memberSchema);
 await Promise.all([Item.init(), Member.init()]);
