@@ -66,11 +66,10 @@ async function searchLines({ command, files }: Project, database = 'postgres') {
   file.close();
   const server = database === 'sqlite' ? {} : { databases: [database], setup: shop.setup };
   const program = programIn(folder, { command, env, nodes: 2, ...server, operations: shop.operations });
-  const notices: string[] = [];
   const databases = program.databases.map((each) => ({ ...each, needsTls: database === 'postgres' }));
-  const { findings } = await search({ ...program, databases }, { keepGoing: false, onNotice: (text) => notices.push(text) });
+  const { findings, notes } = await search({ ...program, databases }, { keepGoing: false });
   const statements = findings[0]?.cause?.statements.filter(({ role }) => role !== 'rival');
-  return { lines: statements?.map(({ source }) => source && `${basename(source.file)}:${source.line}`), notices };
+  return { lines: statements?.map(({ source }) => source && `${basename(source.file)}:${source.line}`), notes };
 }
 
 const [PG_JAR, MARIADB_JAR] = ['/usr/share/java/postgresql.jar', '/usr/share/java/mariadb-java-client.jar'];
@@ -101,7 +100,7 @@ const DRIVERS = [
 describe.skipIf(whyNoFence() !== null)('source lines (needs namespaces; PostgreSQL uses TLS)', () => {
   for (const [file, database, driver, project] of DRIVERS)
     it.skipIf(globSync(driver).length === 0)(`${file} has its lines on ${database} (needs ${driver})`, async () => {
-      expect(await searchLines(project, database)).toEqual({ lines: [`${file}:2`, `${file}:3`], notices: [] });
+      expect(await searchLines(project, database)).toEqual({ lines: [`${file}:2`, `${file}:3`], notes: [] });
     });
 
   it.skipIf(!existsSync('/usr/bin/php'))(
@@ -111,16 +110,16 @@ describe.skipIf(whyNoFence() !== null)('source lines (needs namespaces; PostgreS
       chmodSync(`${folder}/cc`, 0o755);
       vi.stubEnv('PATH', `${folder}:${process.env.PATH}`).stubEnv('XDG_CACHE_HOME', folder);
       onTestFinished(() => void vi.unstubAllEnvs());
-      const notices = ['PHP, Ruby and Java get no source lines, because cc failed: exit code 1.'];
-      expect(await searchLines(PHP_ON_POSTGRES)).toEqual({ lines: [null, null], notices });
+      const notes = [expect.stringMatching(/^Source lines are missing, .* cc failed: exit code 1/)];
+      expect(await searchLines(PHP_ON_POSTGRES)).toEqual({ lines: [null, null], notes });
       const node = { command: 'PGSSLMODE=disable node server.cjs', files: { 'server.cjs': service(LOST_UPDATE) } };
-      expect(await searchLines(node)).toEqual({ lines: ['server.cjs:4', 'server.cjs:5'], notices: [] });
+      expect(await searchLines(node)).toEqual({ lines: ['server.cjs:4', 'server.cjs:5'], notes: [] });
     },
   );
 
   it.skipIf(!existsSync('/usr/bin/php'))('a service whose loader rejects the library runs without it (needs PHP)', async () => {
     const command = `case $LD_PRELOAD in *source-lines*) echo "Error relocating $LD_PRELOAD"; exit 127;; esac; ${PHP_ON_POSTGRES.command}`;
-    const notices = [expect.stringContaining('does not start with')];
-    expect(await searchLines({ ...PHP_ON_POSTGRES, command })).toEqual({ lines: [null, null], notices });
+    const notes = [expect.stringContaining('does not start with')];
+    expect(await searchLines({ ...PHP_ON_POSTGRES, command })).toEqual({ lines: [null, null], notes });
   });
 });

@@ -28,7 +28,8 @@ const CALL_LINES = 4;
 const QUOTE_LENGTH = 60;
 /** A build may bundle the output of another build, as SvelteKit's adapters do. */
 const MOST_MAPS = 3;
-const BUILD_FOLDER = /^(?:(?!src\/)[^/]+\/)*(?:\.[^./][^/]*|dist|build|out)\/.*\.[cm]?js$/;
+/** Outside the working folder, a hidden folder such as `.cache` may hold a whole project. */
+const BUILD_FOLDER = /^(?:(?!src\/)[^/]+\/)*(?:dist|build|out)\/|^(?:(?!\.\.\/)[^/]+\/)*\.\w[^/]*\//;
 /** A comment with which a bundler begins a package, or webpack's loader of modules. */
 const BUNDLE = /^\/\/(?:#region)? \S*node_modules\/\S+$|__webpack_require__\(/;
 const PACKAGE_FOLDER = /^.*(?=(?:node_modules|(?:site|dist)-packages)[\\/])/;
@@ -50,10 +51,13 @@ function builtMap(path: string, mapLink = path): { readonly text: string; readon
 /** `folder` is that of the map. */
 function pathOfSource(source: string, folder: string): string {
   if (source.startsWith('file:')) return fileURLToPath(source);
-  if (!BUNDLER_PREFIX.test(source)) return resolve(folder, existsSync(resolve(folder, source)) ? source : percentDecode(source));
-  const inProject = source.replace(BUNDLER_PREFIX, '').replace(/\?.*/, '');
+  const named = BUNDLER_PREFIX.test(source) ? [] : [source, percentDecode(source)].map((each) => resolve(folder, each));
+  const found = named.find((path) => existsSync(path));
+  if (found !== undefined) return found;
+  // A map that was copied to another folder, as by SvelteKit's adapters, has the wrong number of `../`.
+  const inProject = source.replace(named.length === 0 ? BUNDLER_PREFIX : /^(\.\.\/)+/, '').replace(/\?.*/, '');
   for (let root = folder; root !== dirname(root); root = dirname(root)) if (existsSync(join(root, inProject))) return join(root, inProject);
-  return resolve(inProject);
+  return named[1] ?? resolve(inProject);
 }
 
 export const isInPackage = (path: string): boolean => PACKAGE_FOLDER.test(path);
@@ -87,8 +91,6 @@ function quoteStatement(lines: readonly string[], start: number): string | null 
 }
 
 export class SourcePlaces {
-  /** The built files whose frames `callersOf` has left out, because they have no source map. */
-  readonly unmappedFiles = new Set<string>();
   readonly #isBuilt = new Map<string, boolean>();
   /** `folder` is null for a TypeScript file, which is its own source. */
   readonly #maps = new Map<string, { readonly map: SourceMap; readonly folder: string | null } | null>();
@@ -163,21 +165,18 @@ export class SourcePlaces {
     return originals.filter(({ path }) => !isInPackage(path)).map((position) => this.#frameOf(position));
   }
 
-  /** Includes packages. Leaves out built files without a map, where the code of libraries looks like the service's own. */
-  callersOf(stack: readonly Position[]): readonly SourceFrame[] {
-    return stack.flatMap((position) => {
-      const original = this.#originalOf(position);
-      if (original === null) return [];
-      const { path } = original;
-      const isBuilt = getOrCreate(this.#isBuilt, path, () => !isInPackage(path) && this.#looksBuilt(path));
-      if (isBuilt) this.unmappedFiles.add(shownPath(path));
-      return isBuilt || this.#linesOf(path).length === 0 ? [] : this.#frameOf(original);
-    });
+  /** Includes packages. Leaves out built files without a map, where libraries look like the service's own code, and names the first. */
+  callersOf(stack: readonly Position[]): { readonly frames: readonly SourceFrame[]; readonly unmappedFile: string | undefined } {
+    const originals = stack.flatMap((position) => this.#originalOf(position) ?? []).filter(({ path }) => this.#linesOf(path).length > 0);
+    const built = originals.filter(({ path }) => getOrCreate(this.#isBuilt, path, () => this.#looksBuilt(path)));
+    const frames = originals.filter((position) => !built.includes(position)).map((position) => this.#frameOf(position));
+    return { frames, unmappedFile: built[0] && shownPath(built[0].path) };
   }
 
   #looksBuilt(path: string): boolean {
-    const lines = /\.[cm]?js$/.test(path) ? this.#linesOf(path) : [];
-    const isMinified = lines.reduce((sum, text) => sum + text.length, 0) > lines.length * 2 * LONGEST_CODE;
-    return lines.length > 0 && (isMinified || BUILD_FOLDER.test(relative('.', path)) || lines.some((text) => BUNDLE.test(text)));
+    if (isInPackage(path) || !/\.[cm]?js$/.test(path)) return false;
+    const lines = this.#linesOf(path);
+    const isMinified = lines.join('').length > lines.length * 2 * LONGEST_CODE;
+    return isMinified || BUILD_FOLDER.test(relative('.', path)) || lines.some((text) => BUNDLE.test(text));
   }
 }

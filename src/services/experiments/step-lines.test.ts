@@ -71,6 +71,15 @@ describe('the source of a frame', () => {
       expect(framesThroughMap(source)).toMatchObject([{ file: expect.stringMatching(/src\/sell\.js$/), line: 2, code: 'sell();' }]),
   );
 
+  it('is found through two maps, of which the first was copied to another folder, as by an adapter of SvelteKit', () => {
+    const mapTo = (source: string, mappings: string) => JSON.stringify({ version: 3, sources: [source], names: [], mappings });
+    write('kit/src/buy.js', '\nbuy();');
+    write('kit/.kit/adapter/buy.js', 'buy();\n//# sourceMappingURL=buy.js.map');
+    write('kit/.kit/adapter/buy.js.map', mapTo('../../../src/buy.js', 'AACA'));
+    write('kit/build/buy.js.map', mapTo('../.kit/adapter/buy.js', 'AAAA'));
+    expect(framesAt(write('kit/build/buy.js', 'buy();\n//# sourceMappingURL=buy.js.map'))).toMatchObject([{ line: 2, code: 'buy();' }]);
+  });
+
   it('is left out for a bundled package', () => expect(framesThroughMap('../../node_modules/pg/index.js')).toEqual([]));
 
   it('leaves minified code out of a source line, and removes its control characters', () => {

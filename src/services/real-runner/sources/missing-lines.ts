@@ -28,7 +28,7 @@ export function adviseOnSourceMaps(services: readonly Launch[]): readonly string
 
 /** Returns the likeliest reason why a statement of these instances has no line. */
 export function explainMissingLines(instances: readonly Instance[], services: readonly Launch[]): string {
-  const [file] = instances.flatMap(({ sources }) => [...sources.places.unmappedFiles]);
+  const [file] = instances.flatMap(({ sources }) => sources.unmappedFile ?? []);
   if (file !== undefined)
     return adviseOnSourceMaps(services)[0] ?? `Source lines are missing, because ${file} has no source map. Build it with source maps.`;
   // Without the fence, any service may need the C library.

@@ -36,7 +36,7 @@ const ORM = {
 exports.Query = class Query {
   constructor(n) { this.n = n; }
   where() { return this; }
-  async exec() { await new Promise(setImmediate); db.exec('SELECT ' + this.n); }
+  exec() { return new Promise((resolve) => setImmediate(() => resolve(db.exec('SELECT ' + this.n)))); }
   then(resolve, reject) { return this.exec().then(resolve, reject); }
 };`,
 };
@@ -61,7 +61,7 @@ describe('a statement in Node.js', () => {
   it('has no line in a bundle without a source map', () => {
     const { lines, sources } = traceBundle(false);
     expect(lines).toEqual([undefined, undefined]);
-    expect([...sources.places.unmappedFiles]).toEqual([expect.stringMatching(/bundle\.js$/)]);
+    expect(sources.unmappedFile).toMatch(/bundle\.js$/);
   });
 
   it('is quoted from the start of its chain of calls', () => {

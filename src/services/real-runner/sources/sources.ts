@@ -38,10 +38,12 @@ export class Sources {
   readonly #marker: string;
   readonly #log: string;
   readonly #filesRoot: string;
-  readonly places = new SourcePlaces();
+  readonly #places = new SourcePlaces();
   readonly #nativeStacks = new NativeStacks();
   /** Why PHP, Ruby and Java get no lines. Null while the C library is in use. */
   libraryProblem: string | null = null;
+  /** A built file without a source map, in the stack of a step that got no line of the service's own. */
+  unmappedFile: string | undefined;
   /** Null while nothing is traced. */
   #writes: WriteLog | null = null;
 
@@ -105,11 +107,13 @@ export class Sources {
     // The bytes of a prepared statement lack the text that Python has noted.
     const write = this.#writes?.find(bytes, clientPort) ?? (typeof sql === 'string' ? this.#writes?.find(Buffer.from(sql)) : undefined);
     const positions = write === undefined ? [] : 'runtime' in write ? this.#nativeStacks.positionsOf(write) : write.frames;
-    const stack = positions.length === 0 ? [] : selectCallers(withFilesAt(this.#filesRoot, () => this.places.callersOf(positions)));
+    const callers = positions.length === 0 ? null : withFilesAt(this.#filesRoot, () => this.#places.callersOf(positions));
+    const stack = selectCallers(callers?.frames ?? []);
+    if (stack.every(({ file }) => isInPackage(file))) this.unmappedFile ??= callers?.unmappedFile;
     if (stack.length > 0) return { source: describeStack(stack), stack };
     if (typeof sql !== 'string') return {};
     const position = this.#writes === null ? null : positionInComments(sql, process.cwd());
-    const inComments = position && withFilesAt(this.#filesRoot, () => this.places.framesOf([position]));
+    const inComments = position && withFilesAt(this.#filesRoot, () => this.#places.framesOf([position]));
     return { source: sourceInComments(sql), ...(inComments && { stack: inComments }) };
   }
 }
