@@ -58,6 +58,23 @@ const java = (driver: string, url: string): Project => ({
   },
 });
 
+/** asyncpg sends the text of a statement only once, before the request that runs it. */
+const ASYNCPG: Project = {
+  command: '/usr/bin/python3 till.py',
+  files: {
+    'till.py': `async def buy(db):
+    amount = await db.fetchval('SELECT amount FROM stock')
+    await db.execute('UPDATE stock SET amount = $1', amount - 1)
+import asyncio, asyncpg, http.server, os
+loop = asyncio.new_event_loop()
+db = loop.run_until_complete(asyncpg.connect())
+class Handler(http.server.BaseHTTPRequestHandler):
+    def do_GET(self): self.send_response(200); self.end_headers()
+    def do_POST(self): loop.run_until_complete(buy(db)); self.do_GET()
+http.server.HTTPServer(('127.0.0.1', int(os.environ['PORT'])), Handler).serve_forever()`,
+  },
+};
+
 async function searchLines({ command, files }: Project, database = 'postgres') {
   const folder = writeProject({ ...files, 'schema.sql': STOCK });
   const env = database === 'postgres' ? { PGSSLMODE: 'require' } : {};
@@ -76,6 +93,7 @@ const [PG_JAR, MARIADB_JAR] = ['/usr/share/java/postgresql.jar', '/usr/share/jav
 const SQLITE_JAR = '/usr/share/java/sqlite-jdbc.jar';
 const PHP_ON_POSTGRES = php("'pgsql:', null, null");
 const DRIVERS = [
+  ['till.py', 'postgres', '/usr/lib/python3/dist-packages/asyncpg', ASYNCPG],
   ['till.php', 'postgres', '/usr/lib/php/*/pdo_pgsql.so', PHP_ON_POSTGRES],
   ['till.php', 'mysql', '/usr/lib/php/*/pdo_mysql.so', php("'mysql:host=localhost;dbname=app', 'app', ''")],
   ['till.rb', 'postgres', '/usr/share/doc/ruby-pg', ruby('pg', "PG.connect.tap { |db| db.prepare('s', sql) }.exec_prepared('s')")],

@@ -43,15 +43,15 @@ const LITERAL = /(?<=['"`}])[^'"`$?%{]{6,40}/g;
 /** Packages that only carry statements. */
 export const CARRIERS =
   /(^|[\\/])(node_modules|\w+-packages)[\\/](pg(-(?!boss)[\w-]+)?|postgres|mysql2?|mongo(db|ose)|ioredis|redis|@redis|undici|kysely|knex|tarn|drizzle-orm|[@.]prisma|sequelize|typeorm|@mikro-orm|sqlalchemy|@opentelemetry|@sentry)[\\/]|adapter|[\\/](db|instrumentation|context)[\\/]/;
-/** The line of a logger or a decorator, which calls the function that it wraps. */
+/** The line of a logger, a decorator or a hook, which calls the function that it wraps. */
 const WRAPPER = /\.(apply|call)\((this|target)\b|Reflect\.apply\(|(?<![.\w])(\w+\((\.\.\.|\*)args\b|(next|query)\((args|params)\))/;
-/** A call that passes the request on, as `next()` and `auth.handler(toWebRequest(event))` do. */
-const HANDOVER =
-  /^[^(]*((?<![.\w])next\(\)|([hH]andler?|call_next|get_response|resolve|\bapp)\((\w+\(|\{ ?)?(req|request|event|scope|c\.req\.raw)\s*[,)}])/;
+const NEXT = /^[^(]*(?<![.\w])next\(\)/;
+/** A call that passes the request on, as `auth.handler(toWebRequest(event))` does. */
+const HANDOVER = /^[^(]*([hH]andler?|call_next|get_response|resolve|\bapp)\((\w+\(|\{ ?)?(req|request|event|scope|c\.req\.raw)\s*[,)}]/;
 
 /** Returns the service's own frames, the innermost first, or those of packages if the service leaves the request to a package. */
 export function selectCallers(frames: readonly SourceFrame[]): readonly SourceFrame[] {
-  const callers = frames.filter(({ code }) => !WRAPPER.test(code ?? ''));
+  const callers = frames.filter(({ code, call }) => !WRAPPER.test(code ?? '') && !NEXT.test(call));
   const handover = callers.findIndex(({ file, call }) => !isInPackage(file) && HANDOVER.test(call));
   const inHandler = handover < 0 ? callers : callers.slice(0, handover);
   const own = inHandler.filter(({ file }) => !isInPackage(file));

@@ -61,7 +61,9 @@ export async function compare(
     if (beforeTrials !== undefined) return { ...beforeTrials, findings: result.findings.map(withRun), remedyExperiments };
     const { sqliteGaps } = session.fileReview;
     const seesNoData = sqliteGaps.size > 0 && program.databases.length === 0 && !deployment.sqlite.isCompared;
-    const lacksLines = result.findings.some(({ cause }) => cause?.statements.some(({ source }) => source === null));
+    // Only the runs that confirm a finding are traced.
+    const confirmed = result.findings.filter(({ isUnconfirmed }) => !isUnconfirmed);
+    const lacksLines = confirmed.some(({ cause }) => cause?.statements.some(({ source }) => source === null));
     return {
       ...result,
       notes: [...result.notes, ...(lacksLines ? [explainMissingLines(deployment.instances, program.services)] : [])],

@@ -28,6 +28,8 @@ export class DatabaseProxy {
   readonly #streams: Admission;
   readonly #framing: Framing;
   readonly #reader: StepReader;
+  /** The last statement of the request that is arriving. PostgreSQL's prepared statements end with a message that has none. */
+  #latestExchange: Exchange | undefined;
   readonly #pending: Pending[] = [];
   /** Those of the request that is not complete yet. */
   readonly #statements: Exchange[] = [];
@@ -90,7 +92,7 @@ export class DatabaseProxy {
     const send = (pending?: Pending): void => {
       const [messages, bytes] = [batch, Buffer.concat(batch)];
       batch = [];
-      if (pending?.request) pending.origin = this.#link.instance.sources.of(bytes, pending.exchange, this.#link.clientPort);
+      if (pending?.request) pending.origin = this.#link.instance.sources.of(bytes, this.#latestExchange, this.#link.clientPort);
       this.#upstream = this.#upstream.then(async () => {
         if (pending?.request) pending.asked = await this.#tap.ask(this.#link, pending.request);
         if (!pending?.request || !this.#tap.control.delaysCommit(this.#link.instance.service, pending.request))
@@ -102,6 +104,7 @@ export class DatabaseProxy {
       const exchange = this.#reader.add('sent', message).at(-1);
       const sent = this.#framing.sent(message, exchange !== undefined);
       batch.push(message);
+      this.#latestExchange = exchange ?? this.#latestExchange;
       if (exchange !== undefined && this.#delayCommit !== undefined) this.#statements.push(exchange);
       if (!sent.endsRequest) {
         this.#awaitsInterim ||= sent.isAnsweredAtOnce;
@@ -111,6 +114,7 @@ export class DatabaseProxy {
       const pending = { ...sent, request, exchange, statements: this.#statements.splice(0) };
       this.#pending.push(pending);
       send(pending);
+      this.#latestExchange = undefined;
     }
     if (batch.length > 0) send();
   }

@@ -73,7 +73,8 @@ describe('a statement in Node.js', () => {
     'const { then } = Query.prototype; Query.prototype.then = function (a, b) {\nreturn then.call(this, a, b); };',
     'Query.prototype.then = function (a, b) {\nreturn this.exec().then(a, b); };',
     'const { exec } = Query.prototype; Query.prototype.exec = async function () { await null;\nreturn exec.apply(this); };',
-  ])('has no line in the logger %j', (logger) => {
+    'const { exec } = Query.prototype; const hook = async (next) => { await null;\nnext(); };\nQuery.prototype.exec = function () { return new Promise((resolve) => hook.call(this, () => resolve(exec.call(this)))); };',
+  ])('has no line in the logger or hook %j', (logger) => {
     const folder = writeProject({ ...ORM, 'shop.js': SHOP, 'logger.js': `const { Query } = require('orm'); ${logger}` });
     expect(trace(folder, `${NODE} -r ./logger.js shop.js`).lines).toEqual(['shop.js:3', 'shop.js:4']);
   });
