@@ -13,7 +13,7 @@ describe('the advice on source maps', () => {
   it.each([
     ['serverSourceMaps', next],
     ['nuxt.config', ['.nuxt/app.mjs', '.output/nitro.json', '.output/server/index.mjs']],
-    ['Nitro', ['.output/nitro.json', '.output/server/index.mjs']],
+    ['nitro({', ['.output/nitro.json', '.output/server/index.mjs']],
     ['vite.config', ['.svelte-kit/output/server/index.js']],
     ['tsconfig.json', ['nest-cli.json', 'dist/main.js']],
   ])('names %s for a build without maps', (setting, paths) => expect(adviceFor(paths)).toEqual([expect.stringContaining(setting)]));

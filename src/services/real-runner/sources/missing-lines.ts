@@ -8,7 +8,7 @@ import type { Instance } from '../run/instance.ts';
 const BUILDS = [
   { folder: '.next/server', marker: '.next/BUILD_ID', setting: '`experimental: { serverSourceMaps: true }` in next.config' },
   { folder: '.output/server', marker: '.nuxt', setting: '`sourcemap: { server: true }` in nuxt.config' },
-  { folder: '.output/server', marker: '.output/nitro.json', setting: "`sourcemap: true` in the options of Nitro and in Vite's `build`" },
+  { folder: '.output/server', marker: '.output/nitro.json', setting: '`nitro({ sourcemap: true })` in vite.config' },
   { folder: '.svelte-kit/output/server', marker: '.svelte-kit', setting: '`build: { sourcemap: true }` in vite.config' },
   { folder: 'dist', marker: 'nest-cli.json', setting: '`"sourceMap": true` in tsconfig.json' },
 ] as const;
