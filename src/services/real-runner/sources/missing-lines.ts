@@ -8,7 +8,7 @@ import type { Instance } from '../run/instance.ts';
 const BUILDS = [
   { folder: '.next/server', marker: '.next/BUILD_ID', setting: '`experimental: { serverSourceMaps: true }` in next.config' },
   { folder: '.output/server', marker: '.nuxt', setting: '`sourcemap: { server: true }` in nuxt.config' },
-  { folder: '.output/server', marker: '.output/nitro.json', setting: "`sourcemap: true` in the options of Nitro and in Vite's `build`" },
+  { folder: '.output/server', marker: '.output/nitro.json', setting: '`nitro({ sourcemap: true })` in vite.config' },
   { folder: '.svelte-kit/output/server', marker: '.svelte-kit', setting: '`build: { sourcemap: true }` in vite.config' },
   { folder: 'dist', marker: 'nest-cli.json', setting: '`"sourceMap": true` in tsconfig.json' },
 ] as const;
@@ -28,7 +28,7 @@ export function adviseOnSourceMaps(services: readonly Launch[]): readonly string
 
 /** Returns the likeliest reason why a statement of these instances has no line. */
 export function explainMissingLines(instances: readonly Instance[], services: readonly Launch[]): string {
-  const [file] = instances.flatMap(({ sources }) => [...sources.places.unmappedFiles]);
+  const [file] = instances.flatMap(({ sources }) => sources.unmappedFile ?? []);
   if (file !== undefined)
     return adviseOnSourceMaps(services)[0] ?? `Source lines are missing, because ${file} has no source map. Build it with source maps.`;
   // Without the fence, any service may need the C library.

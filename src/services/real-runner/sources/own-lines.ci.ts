@@ -36,7 +36,7 @@ const ORM = {
 exports.Query = class Query {
   constructor(n) { this.n = n; }
   where() { return this; }
-  async exec() { await new Promise(setImmediate); db.exec('SELECT ' + this.n); }
+  exec() { return new Promise((resolve) => setImmediate(() => resolve(db.exec('SELECT ' + this.n)))); }
   then(resolve, reject) { return this.exec().then(resolve, reject); }
 };`,
 };
@@ -61,7 +61,7 @@ describe('a statement in Node.js', () => {
   it('has no line in a bundle without a source map', () => {
     const { lines, sources } = traceBundle(false);
     expect(lines).toEqual([undefined, undefined]);
-    expect([...sources.places.unmappedFiles]).toEqual([expect.stringMatching(/bundle\.js$/)]);
+    expect(sources.unmappedFile).toMatch(/bundle\.js$/);
   });
 
   it('is quoted from the start of its chain of calls', () => {
@@ -73,7 +73,8 @@ describe('a statement in Node.js', () => {
     'const { then } = Query.prototype; Query.prototype.then = function (a, b) {\nreturn then.call(this, a, b); };',
     'Query.prototype.then = function (a, b) {\nreturn this.exec().then(a, b); };',
     'const { exec } = Query.prototype; Query.prototype.exec = async function () { await null;\nreturn exec.apply(this); };',
-  ])('has no line in the logger %j', (logger) => {
+    'const { exec } = Query.prototype; const hook = async (next) => { await null;\nnext(); };\nQuery.prototype.exec = function () { return new Promise((resolve) => hook.call(this, () => resolve(exec.call(this)))); };',
+  ])('has no line in the logger or hook %j', (logger) => {
     const folder = writeProject({ ...ORM, 'shop.js': SHOP, 'logger.js': `const { Query } = require('orm'); ${logger}` });
     expect(trace(folder, `${NODE} -r ./logger.js shop.js`).lines).toEqual(['shop.js:3', 'shop.js:4']);
   });
