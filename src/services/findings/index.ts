@@ -14,6 +14,5 @@ export { causeKeyOf, FindingList } from './finding-list.ts';
 export type { AcceptedFinding, JudgedSearch, RolloutCoverage, SearchOutcome } from './outcome.ts';
 export { answerLines, type Detail, describeReviewItem, howToSettle, outcomeLines, reviewCount, reviewSection } from './outcome-lines.ts';
 export { describePlace, describeState } from './place-lines.ts';
-export { bestRemedyLines, remedyLines, sortRemedies } from './remedy-lines.ts';
+export { bestRemedyLines, remedyLines, sortRemedies, wholeAdviceOf } from './remedy-lines.ts';
 export { checkOnly, checkOperationCount } from './search-request.ts';
-export { wholeAdviceOf } from './whole-advice.ts';

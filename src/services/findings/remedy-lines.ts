@@ -1,13 +1,15 @@
 /** The remedies of a finding as text. */
 import { firstLines, wrap } from '../../verdicts/report/index.ts';
 import type { Remedy } from '../race-search/index.ts';
-import { wholeAdviceOf } from './whole-advice.ts';
 
 const ORDER: readonly Remedy['status'][] = ['works', 'pending', 'not-tried', 'fails'];
 const FAILED_LINES = 2;
 
 export const sortRemedies = (remedies: readonly Remedy[]): readonly Remedy[] =>
   remedies.toSorted((a, b) => ORDER.indexOf(a.status) - ORDER.indexOf(b.status));
+
+export const wholeAdviceOf = ({ advice, inFramework, followUp }: Remedy): string =>
+  [advice, inFramework, followUp].filter(Boolean).join(' ');
 
 /** The advice, and then the statements that the advice does not quote already. Statements are never wrapped. */
 function adviceLines(remedy: Remedy, width: number, indent: string): readonly string[] {

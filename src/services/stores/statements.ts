@@ -34,11 +34,9 @@ export const withRowLock = ({ text }: ServiceStep): string | null => (text.endsW
 /** Empty for a step of neither SQL nor MongoDB. */
 export const outlineOfStep = (step: ServiceStep): SqlOutline => step.outline ?? outlineOf(mainStatementOf(step), sqlOf(step)[1]);
 
-/** The step's text, shortened around these lower-case columns and its WHERE clause. */
+/** The statement, shortened around these lower-case columns and its WHERE clause. Empty unless it is one statement of SQL. */
 export const excerptOfStep = (step: ServiceStep, columns: readonly string[]): string =>
-  step.text.endsWith('...') && mainStatementOf(step) !== ''
-    ? excerptOfSql(tokensOf(mainStatementOf(step), sqlOf(step)[1]), columns, LONGEST_EXCERPT)
-    : step.text;
+  excerptOfSql(tokensOf(mainStatementOf(step), sqlOf(step)[1]), columns, LONGEST_EXCERPT);
 
 /** The name as the statement writes it. */
 export const nameIn = (step: ServiceStep, name: string): SqlName => ({ name, isQuoted: sqlOf(step)[0].includes(`"${name}"`) });

@@ -41,8 +41,6 @@ export interface PageFinding {
   readonly headline: string;
   /** Such as `Two requests POST /pay overlap`. Null for a finding of a seed. */
   readonly requests: string | null;
-  /** Null if it is the headline. */
-  readonly summary: string | null;
   readonly details: readonly string[];
   /** Such as `server.js:31`. Null if it is not known. */
   readonly place: string | null;

@@ -32,7 +32,7 @@ function Statement({ statement: { role, sender, text, source } }: { readonly sta
 }
 
 function Harm({ finding }: { readonly finding: PageFinding }) {
-  const { name, headline, requests, summary, details, cause } = finding;
+  const { name, headline, requests, details, cause } = finding;
   return (
     <section class="card" aria-label="The finding" id="harm">
       <p>
@@ -42,7 +42,6 @@ function Harm({ finding }: { readonly finding: PageFinding }) {
         {headline}
       </h1>
       {requests !== null && <p>{requests}.</p>}
-      {summary !== null && <p class="soft">{summary}</p>}
       {details.length > 0 && <pre class="wrapped">{details.join('\n')}</pre>}
       {cause !== null && (
         <>

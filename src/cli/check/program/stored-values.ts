@@ -65,9 +65,7 @@ function hideInFinding(finding: RealFinding): RealFinding {
   const hide = (text: string): string =>
     replacements.reduce((result, [statement, hidden]) => result.replaceAll(statement, () => hidden), text);
   const hidden = redactValue(finding, (text) => (kept.has(text) ? text : hide(text)));
-  // The summary shows the start of a long value, and the headline only the part that differs.
-  const { details, harm, otherHarm } = hidden;
-  const summary = harm ?? hidden.summary;
+  const { details, harm, summary, otherHarm } = hidden;
   const sentences = { summary, details, ...(harm && { harm }), ...(otherHarm && { otherHarm }) };
   return { ...hidden, ...redactValue(sentences, (text) => hideCredentials(hideQuoted(text, shown))) };
 }

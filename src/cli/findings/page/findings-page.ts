@@ -41,7 +41,7 @@ function placeOf({ finding: { cause }, explanation }: ShownFinding): string | nu
 
 function pageFindingOf(shown: ShownFinding, clean: Redactor): PageFinding {
   const { finding, notes, commands, isOfSeed, run } = shown;
-  const { name, summary, harm = summary, details } = finding;
+  const { name, details } = finding;
   const statements = (finding.cause?.statements ?? []).map((statement) => ({
     ...statement,
     sender: describeSender(finding, statement),
@@ -50,10 +50,7 @@ function pageFindingOf(shown: ShownFinding, clean: Redactor): PageFinding {
   const cause = finding.cause === undefined ? null : { ...finding.cause, statements };
   const remedies = (finding.remedies ?? []).map((remedy) => ({ ...remedy, advice: wholeAdviceOf(remedy) }));
   const [requests, place] = [describeRequests(finding), placeOf(shown)];
-  const texts = redactValue(
-    { name, headline: harm, summary: harm === summary ? null : summary, details, requests, place, cause, remedies, notes, commands },
-    clean,
-  );
+  const texts = redactValue({ name, headline: headlineOf(finding), details, requests, place, cause, remedies, notes, commands }, clean);
   const explanation = redactValue(shown.explanation, clean);
   const blamed = redactValue(finding.cause?.statements ?? [], clean);
   const roles = shown.roles?.length ? Object.fromEntries(shown.roles) : rolesOf(blamed, explanation?.steps ?? []);

@@ -1,8 +1,8 @@
 /** What SARIF, annotations and the job summary say about a search. Its texts are redacted, and its paths begin at the repository's root. */
 import { existsSync } from 'node:fs';
 import { basename } from 'node:path';
-import { describeRequests, type JudgedSearch, outcomeLines, wholeAdviceOf } from '../../../services/findings/index.ts';
-import type { BlamedStatement, Remedy } from '../../../services/race-search/index.ts';
+import { describeRequests, type JudgedSearch, outcomeLines, remedyLines, sortRemedies } from '../../../services/findings/index.ts';
+import type { BlamedStatement } from '../../../services/race-search/index.ts';
 import { oneLine } from '../../../verdicts/report/index.ts';
 import { commandLine } from '../../shell/rerun.ts';
 import type { Report, ReportedFinding } from '../report.ts';
@@ -64,31 +64,19 @@ function placesOf({ finding, steps }: FoundProblem, root: string): readonly Plac
   return places.slice(0, MOST_PLACES);
 }
 
-function remedyLines(remedies: readonly Remedy[]): readonly string[] {
-  const best = remedies.find(({ status }) => status === 'works') ?? remedies.find(({ status }) => status !== 'fails');
-  if (best === undefined) return [];
-  const { status, code, result, query } = best;
-  return [
-    `Remedy (${status === 'works' ? 'tried' : 'not tried'}): ${wholeAdviceOf(best)}`,
-    ...code.map((line) => `  ${line}`),
-    ...(status === 'works' ? [result] : []),
-    ...(query === undefined ? [] : [`Rows that break it already: ${query}`]),
-  ];
-}
-
 export function searchReportOf({ verb, file, judged, findings, redact }: EndedSearch, root: string): SearchReport {
   const clean = (text: string): string => oneLine(redact(text));
   const definition = { file: pathWithin(root, file) ?? basename(file), line: 1, text: 'the definition of the program' };
   const alertOf = (problem: FoundProblem): Alert => {
     const { name, releasedName = name, harm, summary, details, cause, remedies = [] } = problem.finding;
     const [place = definition, ...related] = placesOf(problem, root).map((each) => ({ ...each, text: clean(each.text) }));
+    const best = sortRemedies(remedies).filter(({ status }, i) => i === 0 && status !== 'fails');
     const requests = describeRequests(problem.finding);
     const lines = [
       ...(requests === null ? [] : [`${requests}.`]),
       ...(cause === undefined ? [] : [`Cause (${cause.kind}): ${cause.explanation}`]),
-      ...remedyLines(remedies),
+      ...remedyLines(best, Number.POSITIVE_INFINITY),
       `To check a fix: ${commandLine(problem.fixCheck)}`,
-      ...(harm === undefined ? [] : [summary]),
       ...details,
     ];
     return {

@@ -92,12 +92,12 @@ export function causeOf(diagnosis: Diagnosis): Cause {
         : undefined;
     const [step, operation] = [steps[role], earlier ?? (role === 'rival' ? diagnosis.other : diagnosis.party).operation];
     if (step === undefined) return [];
-    const excerpt = excerptOfStep(step, conflictingColumnsOf(diagnosis, step));
+    const excerpt = step.text.endsWith('...') && excerptOfStep(step, conflictingColumnsOf(diagnosis, step));
     return {
       operation,
       role,
       text: step.text,
-      ...(excerpt !== step.text && { excerpt }),
+      ...(excerpt && { excerpt }),
       ...(step.isBackground && { isBackground: true as const }),
       table: diagnosis.subjects?.get(step) ?? subjectOf(step),
       source: step.line ?? null,

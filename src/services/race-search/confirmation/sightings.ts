@@ -12,7 +12,7 @@ import { type Confirmation, verdictOf } from '../judge/examiner.ts';
 import { nameOf } from '../judge/finding.ts';
 import type { Knowledge, Objection } from '../judge/judge.ts';
 import { learnUnstableTexts } from '../judge/unstable-texts.ts';
-import { describe } from '../report/words.ts';
+import { harmOf } from '../report/harm/harm.ts';
 
 export type Sighted = Confirmation & { readonly repeats: { readonly seen: number; readonly tried: number } };
 
@@ -63,8 +63,7 @@ export class Sightings {
   }
 
   #noteDoubt(suspicion: Objection, how: string): null {
-    if (suspicion.excuse === undefined)
-      this.#unconfirmed.set(nameOf(suspicion), `which was seen ${how} (${describe(suspicion, this.#knowledge.timing).summary})`);
+    if (suspicion.excuse === undefined) this.#unconfirmed.set(nameOf(suspicion), `which was seen ${how} (${harmOf(suspicion)})`);
     return null;
   }
 

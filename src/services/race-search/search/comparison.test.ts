@@ -295,7 +295,7 @@ describe('the comparison in real time', () => {
     expect(findings).toEqual([]);
     expect(notTested).toContain('races in wallets.note, where serial runs also differ from each other');
     const lost = await compare({ ...wallet, losesUpdates: true }, []);
-    expect(lost.findings.map(({ summary }) => summary)).toEqual([expect.stringMatching(/balance = 10$/)]);
+    expect(lost.findings.map(({ summary }) => summary)).toEqual([expect.stringMatching(/balance is 10 instead of 20$/)]);
   });
 
   it('gives `only` no pass if its finding was seen and not confirmed', async () => {
@@ -307,7 +307,7 @@ describe('the comparison in real time', () => {
     const { findings, notTested } = await compare({ losesUpdates: false, lossesInRealTime: [true] }, []);
     expect(findings).toEqual([]);
     expect(notTested).toContainEqual(
-      expect.stringMatching(/^race:topUp\+topUp:wallets, which was seen once, but not in 3 further runs .*balance = 10/),
+      expect.stringMatching(/^race:topUp\+topUp:wallets, which was seen once, but not in 3 further runs .*balance is 10/),
     );
   });
 });

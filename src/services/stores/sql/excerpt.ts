@@ -2,6 +2,9 @@
 import { oneLine } from '../../wire/index.ts';
 import { isSign, isWord, statementInWords, type Token } from './text.ts';
 
+/** Enough for `count(*)`. */
+const SHORT_COLUMNS = 20;
+
 const sign = (value: string, afterSpace: boolean): Token => ({ kind: 'sign', value, shown: value, afterSpace });
 
 interface List {
@@ -34,13 +37,6 @@ function keepItems({ items }: List, isKept: readonly boolean[]): readonly Token[
   ]);
 }
 
-/** A query loses its list of columns, unless it computes a value. */
-function withoutColumns(tokens: readonly Token[]): readonly Token[] {
-  const { end } = listAt(tokens, 1);
-  const isPlain = end > 2 && isWord(tokens[end], 'from') && !tokens.slice(1, end).some((token) => isSign(token, '('));
-  return isPlain ? [...tokens.slice(0, 1), sign('...', true), ...tokens.slice(end)] : tokens;
-}
-
 /** Keeps the first column if the statement has none of `columns`. */
 function withOnlyColumns(tokens: readonly Token[], columns: readonly string[]): readonly Token[] {
   const isUpdate = isWord(tokens[0], 'update');
@@ -63,8 +59,9 @@ function withOnlyColumns(tokens: readonly Token[], columns: readonly string[]): 
 export function excerptOfSql(tokens: readonly Token[], columns: readonly string[], most: number): string {
   const whole = statementInWords(tokens, Number.POSITIVE_INFINITY);
   if (whole.length <= most) return whole;
-  if (isWord(tokens[0], 'select')) return statementInWords(withoutColumns(tokens), most);
   // What a statement writes matters more than the end of its WHERE clause.
   const shortened = withOnlyColumns(tokens, columns);
-  return shortened === tokens ? statementInWords(tokens, most) : oneLine(statementInWords(shortened, Number.POSITIVE_INFINITY), most);
+  return shortened === tokens
+    ? statementInWords(tokens, most, SHORT_COLUMNS)
+    : oneLine(statementInWords(shortened, Number.POSITIVE_INFINITY), most);
 }

@@ -108,7 +108,7 @@ function withoutQualifiers(tokens: readonly Token[]): readonly Token[] {
 }
 
 /** A statement that is still too long loses its middle, so that its WHERE clause stays. */
-export function statementInWords(all: readonly Token[], most: number): string {
+export function statementInWords(all: readonly Token[], most: number, longestColumns = LONGEST_COLUMNS): string {
   const tokens = withoutQualifiers(all);
   let text = '';
   let whereAt = -1;
@@ -119,7 +119,7 @@ export function statementInWords(all: readonly Token[], most: number): string {
     const end = endOfColumns(tokens, i + 1);
     // Without FROM, the list is all that the statement does: `SELECT pg_advisory_lock(1)`.
     const isList = isWord(tokens[i], 'returning') || isWord(tokens[end], 'from');
-    if (!isList || joined(tokens.slice(i + 1, end)).length <= LONGEST_COLUMNS) continue;
+    if (!isList || joined(tokens.slice(i + 1, end)).length <= longestColumns) continue;
     text += ' ...';
     i = end - 1;
   }
