@@ -2,19 +2,19 @@
  * Lays out one finding for `simulate` and `check` in about ten lines: its requests and harm, its steps, and its best remedy.
  * `--verbose` adds what differs, the whole run and all remedies.
  */
+import { basename } from 'node:path';
 import {
   bestRemedyLines,
   causeLines,
   causeSentence,
   describeHarm,
   describeRequests,
-  folderOfCause,
   hasPlainCause,
   placesOfCause,
   remedyLines,
   stepLines,
 } from '../../services/findings/index.ts';
-import { type DescribedFinding, headlineOf, minorReasonOf, type Remedy } from '../../services/race-search/index.ts';
+import { type DescribedFinding, headlineOf, minorReasonOf } from '../../services/race-search/index.ts';
 import { cutTo, firstLines, wrap } from '../../verdicts/report/index.ts';
 import type { Arguments } from '../shell/arguments.ts';
 import type { Io } from '../shell/verb.ts';
@@ -36,6 +36,7 @@ const DETAIL_LINES = 4;
 const RUN_LINES = 12;
 /** A failing seed without a list of findings may fill a screen. */
 const SCREEN_LINES = 35;
+const PATH = /(?<=\s)\S+\.\w+(?=:\d)/g;
 const INDENT = '  ';
 
 export const widthOfReport = ({ width, reportWidth, environment }: Io): number =>
@@ -62,13 +63,22 @@ export function minorLine(finding: DescribedFinding, position: string): string {
   return `FINDING ${position}  ${finding.name}  ${minorReasonOf(finding)}. ${describeHarm(finding)}${place ? `, at ${place}` : ''}`;
 }
 
+/** Leaves out the folder of a file that the steps or the text have named already, unless another file has the same name. */
+function withShortPaths(text: string, { cause }: DescribedFinding): string {
+  const named = new Set(cause?.statements.flatMap(({ source }) => source?.file ?? []));
+  const all = [...named, ...(text.match(PATH) ?? [])];
+  return text.replace(PATH, (path) => {
+    const isClear = named.has(path) && all.every((other) => other === path || basename(other) !== basename(path));
+    named.add(path);
+    return isClear ? basename(path) : path;
+  });
+}
+
 function shortLines(finding: DescribedFinding, run: RunLines, { width, isCompact }: Layout): readonly string[] {
   const { cause, details, otherHarm, fault, remedies = [] } = finding;
   const paragraph = (text: string, most: number): readonly string[] => firstLines(wrap(INDENT, text, INDENT, width), most, width);
   const requests = describeRequests(finding);
   const harm = hasPlainCause(finding) && requests ? `${requests} (${cause?.kind}): ${headlineOf(finding)}` : describeHarm(finding);
-  const folder = folderOfCause(finding);
-  const withShortPaths = (remedy: Remedy): Remedy => ({ ...remedy, advice: remedy.advice.replaceAll(` ${folder}`, ' ') });
   const needsRun = (cause?.statements.length ?? 0) === 0;
   const filled = needsRun ? details.filter((detail) => detail.trim() !== '' && fault?.includes(detail) !== true) : [];
   const text = [
@@ -87,7 +97,11 @@ function shortLines(finding: DescribedFinding, run: RunLines, { width, isCompact
     ...(hasPlainCause(finding) ? [] : causeSentence(finding, width)),
     ...stepLines(finding, width, isCompact),
     ...(needsRun ? indented(run(RUN_LINES)) : []),
-    ...bestRemedyLines(remedies.map(withShortPaths), width, INDENT),
+    ...bestRemedyLines(
+      remedies.map((remedy) => ({ ...remedy, advice: withShortPaths(remedy.advice, finding) })),
+      width,
+      INDENT,
+    ),
   ];
 }
 

@@ -16,9 +16,8 @@ import { findingLines, type Layout, minorLine, runSection, terminalLayout } from
 import type { Report, ReportedFinding, Summary } from './report.ts';
 
 const INDENT = '  ';
-const REVIEW_BESIDE_FINDINGS = 3;
-/** With more findings, only the first shows the statement below each line of code. */
-const MOST_WITH_STATEMENTS = 4;
+/** With more findings, only the first shows the statement below each line of code, and the items to review are only counted. */
+const MOST_WITH_STATEMENTS = 2;
 const BELOW_VERDICT = '        ';
 
 export const howToAccept = (finding: DescribedFinding): string => `If this is intended: ${acceptLine(exactNameOf(finding))}`;
@@ -35,11 +34,10 @@ export function showNotTested(io: Io, notTested: readonly string[] = [], indent 
 export const HOW_TO_SETTLE = howToSettle('--strict');
 
 /** Outside a terminal each item stays on one line, because scripts search for whole lines. */
-export function showReview(io: Io, review: readonly ReviewItem[] = [], most = Number.POSITIVE_INFINITY): void {
+export function showReview(io: Io, review: readonly ReviewItem[] = []): void {
   if (review.length === 0) return;
   io.out('To review:');
-  for (const item of review.slice(0, most)) io.out(`  ${wrapped(describeReviewItem(item), '    ', io.reportWidth).trimStart()}`);
-  if (review.length > most) io.out(`  and ${review.length - most} more (--verbose lists all)`);
+  for (const item of review) io.out(`  ${wrapped(describeReviewItem(item), '    ', io.reportWidth).trimStart()}`);
   io.out(wrapped(HOW_TO_SETTLE, '', io.reportWidth));
 }
 
@@ -82,18 +80,19 @@ function showFindings(io: Io, report: Report, layout: Layout): void {
 /** After a violation, what was not tested matters less than after a pass. Only `--verbose` lists it. */
 function showVerdict(io: Io, { judged, findings, announced, scope, result, engines, hasOperations }: Report, { isVerbose }: Layout): void {
   const { notTested = [] } = result;
+  const listsReview = isVerbose || findings.length <= MOST_WITH_STATEMENTS || judged.review?.length === 0;
   io.out(`\nVIOLATION  ${counted(findings.length, 'finding')} in ${scope}${reviewCount(judged.review)}`);
   for (const line of announced.withdrawnFrom(judged)) io.out(wrapped(line, INDENT, io.width));
   showOutcome(io, judged, INDENT, isVerbose ? 'all' : 'least');
   if (isVerbose) showEngines(io, engines, INDENT);
   if (isVerbose) showNotTested(io, notTested, INDENT);
   else {
-    const limits = notTested.length === 0 ? '' : ', and what was not tested';
-    io.out(wrapped(`--verbose and --html FILE show the whole run and all remedies${limits}.`, INDENT, io.width));
+    const limits = (listsReview ? '' : ', the items to review') + (notTested.length === 0 ? '' : ', what was not tested');
+    io.out(wrapped(`--verbose and --html FILE show the whole run${limits} and all remedies.`, INDENT, io.width));
     const [only] = findings.length === 1 ? findings : [];
     if (hasOperations) io.out(INDENT + (only ? howToAccept(only.finding) : `If a finding is intended: ${acceptLine('ITS NAME')}`));
   }
-  showReview(io, judged.review, isVerbose ? Number.POSITIVE_INFINITY : REVIEW_BESIDE_FINDINGS);
+  if (listsReview) showReview(io, judged.review);
 }
 
 /** A pass or an unknown verdict. The search of a protocol has no `outcome`. */

@@ -16,13 +16,6 @@ export const placesOfCause = ({ cause }: DescribedFinding): readonly string[] =>
   ...new Set((cause?.statements ?? []).flatMap((statement) => (statement.role === 'rival' ? [] : (placeOf(statement) ?? [])))),
 ];
 
-/** The folder that all files of the steps share, with its last slash. The steps show it, so a remedy need not. */
-export function folderOfCause({ cause }: DescribedFinding): string {
-  const [first = '', ...others] = (cause?.statements ?? []).flatMap(({ source }) => source?.file ?? []);
-  const folders = Array.from(first.matchAll(/\//g), ({ index }) => first.slice(0, index + 1));
-  return folders.findLast((folder) => others.every((file) => file.startsWith(folder))) ?? '';
-}
-
 /** The other sentences name the operation, so its name follows the route unless the path has it. */
 function describeRequest({ operation, route }: FindingRequest): string {
   if (route === null) return operation;
@@ -40,21 +33,17 @@ export function describeRequests({ requests = [] }: DescribedFinding): string | 
 /** The requests and their harm. */
 export const describeHarm = (finding: DescribedFinding): string => [describeRequests(finding) ?? [], headlineOf(finding)].flat().join(': ');
 
-/** Who has sent the statement: `first request` and `second request` for one operation, or else the route. */
+/** Who has sent the statement: `first request` and `second request` for one operation, or else the operation. */
 export function describeSender({ requests = [], cause }: DescribedFinding, { operation, role, isBackground }: BlamedStatement): string {
-  const calls = requests.filter(({ isEarlier }) => !isEarlier);
-  const route = requests.find((request) => request.operation === operation)?.route;
-  const isOwnRoute = requests.every((other) => other.route !== route || other.operation === operation);
-  const name = (isOwnRoute && route) || operation;
-  const isOfOneOperation = cause?.statements.every((other) => other.operation === operation) === true;
+  const own = requests.filter((request) => request.operation === operation);
   const comesFirst = (role === 'rival') === (cause?.statements[0]?.role === 'rival');
-  const isRepeated = isOfOneOperation && calls.filter((call) => call.operation === operation).length > 1;
-  const sender = isRepeated ? `${comesFirst ? 'first' : 'second'} request` : name;
-  if (!isBackground) return sender;
-  return calls.length > 1 ? `job of ${sender}` : comesFirst ? 'background job' : 'another job';
+  if (isBackground && requests.length < 2) return comesFirst ? 'background job' : 'another job';
+  const isRepeated = own.length > 1 && cause?.statements.every((other) => other.operation === operation);
+  const sender = isRepeated ? `${comesFirst ? 'first' : 'second'} request` : (own[0]?.isEarlier && own[0].route) || operation;
+  return isBackground ? `job of ${sender}` : sender;
 }
 
-/** With `isCompact`, a step has one line: its code, or else its statement. */
+/** With `isCompact`, a step has one line: its code with the statement's verb and table, or else the statement. */
 export function stepLines(finding: DescribedFinding, width: number, isCompact = false): readonly string[] {
   const statements = finding.cause?.statements ?? [];
   const senders = statements.map((statement) => describeSender(finding, statement));
@@ -68,8 +57,10 @@ export function stepLines(finding: DescribedFinding, width: number, isCompact = 
     if (twin !== undefined) return `${head}the same statement as step ${statements.indexOf(twin) + 1}`;
     const code = atPlace.length === 0 ? (statement.source?.code?.replace(/ {2,}/g, ' ') ?? null) : null;
     if (code === null && head.length + text.length <= width) return head + text;
-    const withHead = (rest: string): string => head + cutTo(rest, Math.max(SHORTEST_CODE, width - head.length));
-    if (isCompact) return withHead(code ?? text);
+    const withHead = (rest: string, end = ''): string =>
+      head + cutTo(rest, Math.max(SHORTEST_CODE, width - head.length - end.length)) + end;
+    const verb = /^(?:[\w-]+\.)*(\w*)/.exec(text)?.[1];
+    if (isCompact) return code === null ? withHead(text) : withHead(code, `  (${verb} ${statement.table ?? 'data'})`);
     return [code === null ? head.trimEnd() : withHead(code), ...wrap(BELOW_STEP, text, BELOW_STEP + INDENT, width)];
   });
 }

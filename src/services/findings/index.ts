@@ -4,7 +4,6 @@ export {
   describeHarm,
   describeRequests,
   describeSender,
-  folderOfCause,
   hasPlainCause,
   placesOfCause,
   stepLines,

@@ -20,6 +20,12 @@ export function describeState({ state, finding, review, obstacle }: Place): stri
   return state === 'race' ? `has the race ${finding}` : 'tried without a race';
 }
 
+function adviseOn([action, [first, ...others]]: readonly [string | undefined, readonly Place[]]): string {
+  const { request, operations, source } = first as Place;
+  const place = `${request ?? operations[0]}${source === null ? '' : ` at ${source.file}:${source.line}`}`;
+  return `To reach ${others.length === 0 ? place : `${others.length + 1} of them`}, ${action}.`;
+}
+
 /** The summary line, with a count for each state. Empty if there are no places. */
 function countPlaces(places: readonly Place[] = []): readonly string[] {
   const states = Object.entries(STATES).flatMap(([wanted, words]) => {
@@ -33,11 +39,19 @@ function countPlaces(places: readonly Place[] = []): readonly string[] {
 export function placeLines(places: readonly Place[] = [], most: number): readonly string[] {
   if (most === 0) return countPlaces(places);
   const listsAll = !Number.isFinite(most);
-  const groups = groupBy(listsAll ? places : places.filter(({ state }) => state === 'not-reached'), describeState);
+  const unreached = places.filter(({ state }) => state === 'not-reached');
+  if (most === 1)
+    return [
+      ...countPlaces(places),
+      ...Array.from(
+        groupBy(unreached, ({ obstacle }) => obstacle?.action),
+        adviseOn,
+      ),
+    ];
+  const groups = groupBy(listsAll ? places : unreached, describeState);
   const lines = [...groups].flatMap(([state, alike]) => {
     const all = [...new Set(alike.map(describePlace))];
     const named = all.slice(0, most);
-    if (most === 1) return `${all[0]}${all.length > 1 ? ` (and ${all.length - 1} more)` : ''}: ${state}`;
     const rest = named.length < all.length ? [`and ${all.length - named.length} more (--verbose lists all)`] : [];
     return [state, ...[...named, ...rest].map((line) => `- ${line}`)];
   });

@@ -361,15 +361,21 @@ describe('a finding with a cause and remedies', () => {
     expect([exit, out]).toEqual([1, expect.stringContaining('2. second request')]);
   });
 
-  it('names the routes of two operations, and the operations of one route', () => {
-    const withRefund = {
-      ...cause,
-      statements: statements.map((each) => (each.role === 'rival' ? { ...each, operation: 'refund' } : each)),
-    };
-    const outWith = (route: string): string =>
-      report({ findings: many(1, { cause: withRefund, requests: [...requests.slice(1), { operation: 'refund', route }] }) }).out;
-    expect(outWith('POST /refund')).toMatch(/payments \(pay\) and POST \/refund overlap.*1\. POST \/orders.*2\. POST \/refund /s);
-    expect(outWith('POST /orders/1/payments')).toMatch(/1\. pay .*2\. refund /s);
+  it('names the routes of two operations, and shortens the paths of its remedy', () => {
+    const source = (file: string) => ({ file, line: 7, code: 'save()' });
+    const steps = statements.map((each, i) => ({ ...each, source: source(`app/${['a/pay', 'b/pay', 'c/cart'][i]}.js`) }));
+    const withRefund = { ...cause, statements: steps.map((each) => (each.role === 'rival' ? { ...each, operation: 'refund' } : each)) };
+    const remedies = [{ ...index, advice: 'Lock app/a/pay.js:7 and app/c/cart.js:7, from lib/db.js:1 to lib/db.js:2.' }];
+    const refund = { operation: 'refund', route: 'POST /refund' };
+    const { out } = report({ findings: many(1, { cause: withRefund, remedies, requests: [...requests.slice(1), refund] }) });
+    expect(out).toMatch(/payments \(pay\) and POST \/refund overlap.*1\. pay .*2\. refund /s);
+    expect(out).toContain('Lock app/a/pay.js:7 and cart.js:7, from lib/db.js:1 to db.js:2.');
+  });
+
+  it('gives each step one line after the first of many findings', () => {
+    const named = { ...cause, statements: statements.map((each) => ({ ...each, table: 'orders' })) };
+    const { out } = report({ findings: many(3, { cause: named }) });
+    expect([out.match(/^ {7}UPDATE/gm)?.length, out.match(/\.{3} {2}\(UPDATE orders\)$/gm)?.length]).toEqual([3, 6]);
   });
 
   it('shows a remedy as not tried if the search ended before its trial', () => {
