@@ -5,7 +5,7 @@ import { existsSync } from 'node:fs';
 import { relative } from 'node:path';
 import { exitCodes } from '../../base/core/index.ts';
 import { type HostStub, MOST_OPERATIONS, stubAnswerOf } from '../../services/definition/index.ts';
-import { adviseOnSourceMaps, type RecordedSession, recordRequests } from '../../services/real-runner/index.ts';
+import { type RecordedSession, recordRequests } from '../../services/real-runner/index.ts';
 import {
   type Addition,
   omitCredentials,
@@ -180,7 +180,6 @@ export async function recordAtProxy(job: RecordJob, written: NewDefinition | nul
       exit = exitCodes.unknown;
       const addition = reviewSession(job, log, recorded, written);
       if (addition !== null) printSqliteNotices(job, recorded.sqliteFiles);
-      for (const advice of adviseOnSourceMaps(job.program.services)) print(job, advice);
       if (addition !== null) untried = { addition, recorded, saved: saveProvisionally(job, addition, recorded, announced, true) };
     },
     async conclude(replay) {

@@ -19,6 +19,7 @@ import {
   secretsOfVariable,
 } from '../../services/definition/index.ts';
 import { DEFINITION, type Fields, realProgramOf } from '../../services/project-reader/index.ts';
+import { adviseOnSourceMaps } from '../../services/real-runner/index.ts';
 import {
   createSendHook,
   type EnvValues,
@@ -38,7 +39,7 @@ import type { Io } from '../shell/verb.ts';
 import { checkKeptPaths } from './command-output.ts';
 import { addStubs, takesStubs } from './definition-edits.ts';
 import { createPrivateFolder, makeCopy } from './from.ts';
-import type { RecordJob } from './job.ts';
+import { print, type RecordJob } from './job.ts';
 import { type NewDefinition, writeDefinition } from './new-definition.ts';
 import { digestOfCommand, recordAtProxy } from './record-at-proxy.ts';
 import { recordAsJson } from './record-json.ts';
@@ -121,6 +122,7 @@ async function createJob(file: string, args: Arguments, io: Io): Promise<RecordJ
 
 async function record(job: RecordJob, written: NewDefinition | null): Promise<number> {
   for (const line of job.program.unreplaced) job.io.err(`No fence, and not replaced: ${oneLine(line)}`);
+  for (const advice of adviseOnSourceMaps(job.program.services)) print(job, advice);
   return recordTestsOrClient(job, () => (written?.failure ? Promise.reject(written.failure) : recordAtProxy(job, written)));
 }
 

@@ -62,8 +62,7 @@ export async function compare(
     const { sqliteGaps } = session.fileReview;
     const seesNoData = sqliteGaps.size > 0 && program.databases.length === 0 && !deployment.sqlite.isCompared;
     // Only the runs that confirm a finding are traced.
-    const confirmed = result.findings.filter(({ isUnconfirmed }) => !isUnconfirmed);
-    const lacksLines = confirmed.some(({ cause }) => cause?.statements.some(({ source }) => source === null));
+    const lacksLines = result.findings.some((each) => !each.isUnconfirmed && each.cause?.statements.some(({ source }) => !source));
     return {
       ...result,
       notes: [...result.notes, ...(lacksLines ? [explainMissingLines(deployment.instances, program.services)] : [])],

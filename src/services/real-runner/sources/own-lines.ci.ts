@@ -64,6 +64,14 @@ describe('a statement in Node.js', () => {
     expect(sources.unmappedFile).toMatch(/bundle\.js$/);
   });
 
+  it.each([
+    ['shop.cjs', `\ufeff/* café 🛒 */ ${SHOP.replaceAll('\n', '\r\n')}`],
+    ['shop.mjs', `\ufeff${SHOP.replace("const { Query } = require('orm')", "import { Query } from 'orm'")}`],
+    ['shop.cts', `const price: number = 1; ${SHOP}`],
+  ])('has its line in %s, whose text Node.js may change as it loads the file', (name, text) =>
+    expect(trace(writeProject({ ...ORM, [name]: text }), `${NODE} ${name}`).lines).toEqual([`${name}:3`, `${name}:4`]),
+  );
+
   it('is quoted from the start of its chain of calls', () => {
     const { frames } = trace(writeProject({ ...ORM, 'shop.js': SHOP }), `${NODE} shop.js`);
     expect(frames[1]).toMatchObject({ line: 4, code: 'await new Query(2).where().exec();' });

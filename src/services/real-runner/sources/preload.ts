@@ -57,14 +57,11 @@ function createLocator(load: NodeJS.Require, folder: string): (site: NodeJS.Call
     session.post('Debugger.enable');
     session.disconnect();
   };
+  const hashOf = (text: string): string => load('crypto').createHash('sha256').update(text).digest('hex');
+  // Node.js drops the byte order mark of an ES module.
+  const hashesOf = (text: string): readonly string[] => [hashOf(text), hashOf(text.replace(/^\ufeff/, ''))];
   const isAsOnDisk = (path: string, hash: string): boolean =>
-    hash === ''
-      ? /\.[cm]?js$/.test(path)
-      : hash ===
-        load('crypto')
-          .createHash('sha256')
-          .update(fs.readFileSync(path, 'utf8').replace(/^\ufeff/, ''))
-          .digest('hex');
+    hash === '' ? /\.[cm]?js$/.test(path) : hashesOf(fs.readFileSync(path, 'utf8')).includes(hash);
   const findFile = (path: string, hash: string, isEval: boolean): Pick<Position, 'path' | 'mapLink'> | null => {
     if (!isEval && (path.includes('node_modules') || (fs.existsSync(path) && isAsOnDisk(path, hash)))) return { path };
     // A loader or a development server has compiled the script in memory, so only V8 has its source map.

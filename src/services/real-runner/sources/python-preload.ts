@@ -50,13 +50,9 @@ def _install(folder, marker, log, traced_bytes):
         with open(log, 'a') as file:
             file.write(json.dumps({'text': sent[:traced_bytes].decode('latin1'), 'frames': list_callers()}) + '\\n')
 
-    # Each of these three gets a traced call, and returns the function and the arguments to call.
+    # A hook gets a traced call, and returns the function and the arguments to call.
     def sends(position):
-        def prepare(original, args):
-            note(args[position])
-            return original, args
-
-        return prepare
+        return lambda original, args: note(args[position]) or (original, args)
 
     def starts_task(original, args):
         return with_callers(original), args
