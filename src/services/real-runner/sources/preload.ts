@@ -1,7 +1,6 @@
 /**
  * The script that every Node.js process of a service loads first. While a marker file exists, it notes for each write to a socket
  * and each statement of SQLite which calls have led to it. Otherwise it does nothing.
- *
  * Each asynchronous resource keeps the stack that has created it, and a link to the resource that was running then. The callers of a
  * write are the frames along those links. Only the newest frame of a function counts, because older ones are its earlier statements.
  */
