@@ -27,6 +27,12 @@ it("a statement that the framework's call has to send is printed", () => {
   expect(bestRemedyLines([lock], 100).at(-1)).toBe('    SELECT pg_advisory_xact_lock(1)');
 });
 
+it("an isolation level is not repeated in SQL beside the framework's setting", () => {
+  const inFramework = 'In Active Record, use transaction(isolation: :serializable).';
+  const serializable = { ...immediate, inFramework, code: ['SET TRANSACTION ISOLATION LEVEL SERIALIZABLE'] };
+  expect(bestRemedyLines([serializable], 100).join()).not.toContain('SET TRANSACTION');
+});
+
 it('one line says what is left to do if every remedy has failed', () => {
   expect(bestRemedyLines([failed], 100, '  ')).toEqual([expect.stringMatching(/^ {2}No tried remedy works.* Change the code/)]);
 });

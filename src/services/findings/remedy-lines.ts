@@ -9,12 +9,13 @@ const FAILED_LINES = 2;
 export const sortRemedies = (remedies: readonly Remedy[]): readonly Remedy[] =>
   remedies.toSorted((a, b) => ORDER.indexOf(a.status) - ORDER.indexOf(b.status));
 
-/** The advice, and then the statements that the advice does not quote already. Statements are never wrapped. */
+/** The advice, and then the statements that it does not quote or replace by a setting. Statements are never wrapped. */
 function adviceLines(remedy: Remedy, width: number, indent: string): readonly string[] {
-  const { status, advice, code } = remedy;
+  const { status, advice, inFramework = '' } = remedy;
+  const code = remedy.code.filter((line) => !advice.includes(line) && !(/ISOLATION LEVEL/.test(line) && /isolation/i.test(inFramework)));
   const label = `Remedy (${status === 'works' ? 'tried, works' : 'not tried'})`;
   const lines = wrap(indent, `${label}: ${wholeAdviceOf(remedy)}`, `${indent}  `, width);
-  return [...lines, ...code.filter((line) => !advice.includes(line)).map((line) => `${indent}    ${line}`)];
+  return [...lines, ...code.map((line) => `${indent}    ${line}`)];
 }
 
 /** Those that work come first. One that is still `pending` counts as not tried. */

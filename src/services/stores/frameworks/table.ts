@@ -63,7 +63,7 @@ export const FRAMEWORKS: readonly Framework[] = [
     upsert: 'add .onConflictDoNothing()', byStore: { mysql: { upsert: 'add .onDuplicateKeyUpdate()' } } },
   { name: 'TypeORM', language: 'javascript', sign: /typeorm/, query: /\bSELECT .* FROM ("\w+"\.)?"\w+" "\w+"/,
     transaction: 'dataSource.transaction(), with its manager', lock: "pass lock: { mode: 'pessimistic_write' }",
-    statement: 'send the SQL with manager.query()', isolation: (level) => `use dataSource.transaction('${level.toUpperCase()}', ...)`,
+    statement: 'send the SQL with manager.query()', isolation: (level) => `set the isolation by transaction('${level.toUpperCase()}', ...)`,
     index: 'add @Unique([...]) to the entity', migration: 'use queryRunner.query() in a migration',
     compute: 'use increment()', condition: 'check `affected` of update()', upsert: 'use insert().orIgnore() of a query builder' },
   { name: 'Sequelize', language: 'javascript', sign: /sequelize/i, query: /\bSELECT .* FROM ("\w+"\.)?"\w+" AS "/,

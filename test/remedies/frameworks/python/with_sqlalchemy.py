@@ -52,14 +52,17 @@ def book_isolation(session):
 
 
 def join(session):
-    if session.scalar(select(Member).where(Member.name == 'ann')):
-        return False
+    with Session(engine) as reader:
+        if reader.scalar(select(Member).where(Member.name == 'ann')):
+            return False
     session.add(Member(name='ann'))
 
 
 def join_statement(session):
     session.execute(text(ADVISORY_LOCK))
-    return join(session)
+    if session.scalar(select(Member).where(Member.name == 'ann')):
+        return False
+    session.add(Member(name='ann'))
 
 
 def tag(session):
