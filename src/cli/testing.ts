@@ -57,7 +57,7 @@ export async function runInProcess(line: string): Promise<{ code: number; out: s
 }
 
 /** The command that a run says repeats it, as a line for `runInProcess`. */
-export const rerunOf = (out: string): string => /again: npx lightcone (.*)/i.exec(out)?.[1] ?? 'none';
+export const rerunOf = (out: string): string => /(?:again|Check your fix): npx lightcone (.*)/i.exec(out)?.[1] ?? 'none';
 
 /** Copies `my-system.ts` and its service into a folder. */
 export function writeExampleSystem(folder: string): void {

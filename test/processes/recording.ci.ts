@@ -48,17 +48,17 @@ describe.skipIf(whyNoFence() !== null)('a recording', { timeout: 300_000 }, () =
       const { started, lightcone } = commandIn(folder);
       const { out } = await started('record --run ./clicks.mjs', { CHROMIUM: String(CHROMIUM) }).ended;
       expect(out).toMatch(/wrote lightcone\/program.mjs.*mail to alice@polls.example: Your login.*http:\/\/localhost:3000\/enter\//s);
-      expect(out).toContain(
-        'Saved 6 operations in lightcone/program.recording.har: login, createPoll, createVote, logout, login2, createVote2.',
-      );
+      expect(out.match(/(?<=^ {2})\w+(?= {2}POST)/gm)).toEqual(['login', 'createPoll', 'createVote', 'logout', 'login2', 'createVote2']);
+      expect(out).toContain('Saved 6 operations in lightcone/program.recording.har.');
+      expect(out).not.toMatch(/^(It starts|Databases:|Setup:)/m);
       const [next, name] = [/^Next: npx lightcone (.*)/m.exec(out)?.[1], 'race:createVote+createVote2:polls'];
       // The poll is stored only if its date has moved with the clock.
       const inAYear = new Date(Date.now() + 365 * 86_400_000).toISOString();
       writeFileSync(join(folder, 'schema.sql'), `${example('schema.sql')} ALTER TABLE polls ADD CHECK (closes > '${inAYear}');`);
-      const later = await started(`${next} --only ${name}`, A_YEAR_AHEAD).ended;
+      const later = await started(`${next} --only ${name} --verbose`, A_YEAR_AHEAD).ended;
       writeFileSync(join(folder, 'schema.sql'), example('schema.sql'));
-      for (const { code, out } of [later, await lightcone(`simulate ./lightcone/program.mjs --only ${name} --parallel 1`)]) {
-        expect(out.replace(/\s+/g, ' ')).toContain('First: the recorded requests before createVote2 (without createVote, logout).');
+      for (const { code, out } of [later, await lightcone(`simulate ./lightcone/program.mjs --only ${name} --parallel 1 --verbose`)]) {
+        expect(out.replace(/\s+/g, ' ')).toContain('Sent beforehand: the recording up to createVote2 (without createVote, logout).');
         expect(out).toMatch(/Answers, (overlapping|in both runs): createVote2 303, createVote 303/);
         expect(code).toBe(1);
       }
@@ -105,6 +105,14 @@ describe.skipIf(whyNoFence() !== null)('a recording', { timeout: 300_000 }, () =
     });
     expect(readFileSync(join(folder, 'program.recording.har'), 'utf8')).not.toContain('Zq7k');
     expect(recordedShop(folder).recording?.program?.notTested).toEqual(['messages over WebSockets, which are not recorded']);
+  });
+
+  it('names a slow `setup` step while it runs, and Ctrl-C interrupts that step', async () => {
+    const folder = writeProject({ 'server.cjs': service(LOST_UPDATE), 'schema.sql': 'SELECT pg_sleep(600)', 'program.mjs': DEFINITION });
+    const { child, ended } = commandIn(folder).started('record ./program.mjs');
+    onTestFinished(() => void child.kill());
+    child.stderr?.on('data', (data) => /^setup: .*schema\.sql \(\d+ s\)$/m.test(String(data)) && child.kill('SIGINT'));
+    expect(await ended).toMatchObject({ code: 130, out: '', err: expect.not.stringContaining('LC_BUG') });
   });
 
   it('names the credential that changes a row and the name that is gone, and keeps no data of an answer', async () => {
@@ -190,7 +198,7 @@ describe.skipIf(whyNoFence() !== null)('a recording', { timeout: 300_000 }, () =
     const client = `await fetch(process.env.BASE_URL + '/download');
       const headers = { connection: 'Upgrade', upgrade: 'h2c', 'content-encoding': 'gzip' };
       (await import('node:http')).request(process.env.BASE_URL + '/buy', { method: 'POST', headers }, () => process.exit()).end((await import('node:zlib')).gzipSync('two lamps'));`;
-    expect((await recordClient(folder, client)).out).toContain('program.recording.har: getDownload, buy.');
+    expect((await recordClient(folder, client)).out).toMatch(/getDownload {2}GET.*buy {2}POST.*Saved 2 operations/s);
     expect(readFileSync(join(folder, 'program.recording.har'), 'utf8')).toContain('two lamps');
   });
 

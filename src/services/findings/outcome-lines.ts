@@ -7,7 +7,7 @@ import type { RolloutCoverage, SearchOutcome } from './outcome.ts';
 import { placeLines } from './place-lines.ts';
 
 /** How many places that were not reached are named for each reason. The page has its own table of all places. */
-const MOST_PLACES = { page: 0, least: 2, usual: 5, all: Number.POSITIVE_INFINITY };
+const MOST_PLACES = { page: 0, least: 1, usual: 5, all: Number.POSITIVE_INFINITY };
 
 export type Detail = keyof typeof MOST_PLACES;
 
@@ -68,9 +68,11 @@ export function outcomeLines(outcome: SearchOutcome, detail: Detail = 'usual'): 
         : [`seen in seed ${failure.seed}, but not confirmed: ${name}: ${summary}`, ...(findings.length > 0 ? [reason] : [])].join('; '),
     ),
     ...(rollouts === undefined ? [] : describeRollouts(rollouts)),
-    ...placeLines(comparison?.places, MOST_PLACES[detail]),
+    ...(detail === 'least' && comparison?.places?.every(({ state }) => state === 'race')
+      ? []
+      : placeLines(comparison?.places, MOST_PLACES[detail])),
     ...(comparison === undefined || detail === 'least' ? [] : [`tried: ${describeComparison(comparison)}`]),
-    ...(comparison?.leftOut === undefined ? [] : [`--quick left out: ${comparison.leftOut}`]),
+    ...(comparison?.leftOut === undefined || detail === 'least' ? [] : [`--quick left out: ${comparison.leftOut}`]),
     ...(comparison?.notes ?? []).map((note) => `note: ${note}`),
     ...accepted.map(({ name, reason }) => `accepted: ${name} (${reason})`),
     ...acceptedNotSeen.map((entry) => `accepted, but no longer found: ${entry}`),
