@@ -39,7 +39,7 @@ describe('in the simulator', { timeout: 600_000 }, () => {
       code: ['CREATE UNIQUE INDEX user_email_unique ON "user" (lower("eMail"));'],
       query: 'SELECT lower("eMail"), count(*) FROM "user" WHERE "eMail" IS NOT NULL GROUP BY lower("eMail") HAVING count(*) > 1;',
       result: expect.stringMatching(/^Tried in \d+ orders: the race was gone/),
-      followUp: expect.stringContaining('error 23505'),
+      follow_up: expect.stringContaining('error 23505'),
     });
     expect(of('subscribe').remedies?.[0]?.code[0]).toContain("(user_id) WHERE phase = 'active'");
     expect(of('tag').remedies?.at(-1)?.result).toBe('It breaks a serial run with error 23505 (tag, then copyTags).');
