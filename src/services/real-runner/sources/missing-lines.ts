@@ -1,5 +1,5 @@
 /** Says why statements have no source line, and which setting turns on the source maps of a build. */
-import { existsSync, globSync } from 'node:fs';
+import { existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Launch } from '../program.ts';
 import type { Instance } from '../run/instance.ts';
@@ -13,14 +13,21 @@ const BUILDS = [
   { folder: 'dist', marker: 'nest-cli.json', setting: '`"sourceMap": true` in tsconfig.json' },
 ] as const;
 
+/** Next.js always has maps for its middleware and edge runtime, at the top of its folder. */
+const hasMaps = (folder: string): boolean =>
+  readdirSync(folder, { withFileTypes: true }).some((entry) =>
+    entry.isDirectory()
+      ? entry.name !== 'node_modules' && hasMaps(join(folder, entry.name))
+      : entry.name.endsWith('.map') && !folder.endsWith(join('.next', 'server')),
+  );
+
 /** One sentence if the folder of a command has the build of a known framework, without source maps. Otherwise empty. */
 export function adviseOnSourceMaps(services: readonly Launch[]): readonly string[] {
   for (const { cwd, args } of services.map(({ command }) => command)) {
     // A development server does not use the build.
     if (/(^|[\s:])dev(\s|$)/.test(args.join(' '))) continue;
     const build = BUILDS.find(({ folder, marker }) => existsSync(join(cwd, folder)) && existsSync(join(cwd, marker)));
-    // Next.js always has maps for its middleware and edge runtime, at the top of the folder.
-    if (build === undefined || globSync('*/**/*.map', { cwd: join(cwd, build.folder) }).length > 0) continue;
+    if (build === undefined || hasMaps(join(cwd, build.folder))) continue;
     return [`The build in ${build.folder} has no source maps, so findings get no source lines. Set ${build.setting}, and build again.`];
   }
   return [];
