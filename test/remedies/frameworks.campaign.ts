@@ -12,6 +12,7 @@ import { whyNoFence } from '../../src/services/real-runner/index.ts';
 import { findMongod } from '../../tools/servers.ts';
 import { writeProject } from '../processes/projects.ts';
 import { lightcone } from '../support/command-line.ts';
+import { generatePrismaClient } from '../support/npm-project.ts';
 import { type Fix, SERVICES, type Service } from './frameworks/services.ts';
 
 const FIXTURES = join(import.meta.dirname, 'frameworks');
@@ -37,10 +38,11 @@ interface JsonFinding {
 const remediesOf = ({ remedies }: JsonFinding): readonly Remedy[] =>
   remedies.map((each) => ({ ...each, inFramework: each.in_framework ?? '', followUp: each.follow_up ?? '' }));
 
-function copyProject({ folder, store }: Service): string {
+function copyProject({ framework, folder, store }: Service): string {
   const [source, project] = [join(FIXTURES, folder), writeProject({ 'schema.sql': SCHEMA })];
   cpSync(source, project, { recursive: true, filter: (path) => !INSTALLED.includes(basename(path)) });
   for (const name of readdirSync(source)) if (INSTALLED.includes(name)) symlinkSync(join(source, name), join(project, name));
+  if (framework === 'Prisma') generatePrismaClient(project);
   if (store === 'sqlite') {
     const database = new DatabaseSync(join(project, 'shop.db'));
     database.exec(SCHEMA);

@@ -7,7 +7,6 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { installLocked } from '../../frameworks/install.ts';
-import { generatePrismaClient } from '../../support/npm-project.ts';
 
 export type Fix = 'lock' | 'compute' | 'isolation' | 'statement' | 'upsert' | 'index' | 'immediate';
 
@@ -51,10 +50,7 @@ const inNode = (framework: string, store: Service['store'], calls: Service['call
   calls,
   folder: 'node',
   command: `${process.execPath} with-${framework.toLowerCase()}.js`,
-  install(folder) {
-    installLocked(pathToFileURL(`${folder}/`));
-    if (framework === 'Prisma') generatePrismaClient(folder);
-  },
+  install: (folder) => installLocked(pathToFileURL(`${folder}/`)),
 });
 
 const sqlCalls = (lock: string, compute: string, isolation: string, statement: string, upsert: string): Service['calls'] => ({
