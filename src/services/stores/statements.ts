@@ -34,9 +34,9 @@ export const withRowLock = ({ text }: ServiceStep): string | null => (text.endsW
 /** Empty for a step of neither SQL nor MongoDB. */
 export const outlineOfStep = (step: ServiceStep): SqlOutline => step.outline ?? outlineOf(mainStatementOf(step), sqlOf(step)[1]);
 
-/** The statement, shortened around these lower-case columns and its WHERE clause. Empty unless it is one statement of SQL. */
-export const excerptOfStep = (step: ServiceStep, columns: readonly string[]): string =>
-  excerptOfSql(tokensOf(mainStatementOf(step), sqlOf(step)[1]), columns, LONGEST_EXCERPT);
+/** The statement, shortened around some lower-case columns and its WHERE clause. Empty unless the step's text is one cut statement of SQL. */
+export const excerptOfStep = (step: ServiceStep, listColumns: () => readonly string[]): string =>
+  step.text.endsWith('...') ? excerptOfSql(tokensOf(mainStatementOf(step), sqlOf(step)[1]), listColumns(), LONGEST_EXCERPT) : '';
 
 /** The name as the statement writes it. */
 export const nameIn = (step: ServiceStep, name: string): SqlName => ({ name, isQuoted: sqlOf(step)[0].includes(`"${name}"`) });

@@ -92,7 +92,7 @@ export function causeOf(diagnosis: Diagnosis): Cause {
         : undefined;
     const [step, operation] = [steps[role], earlier ?? (role === 'rival' ? diagnosis.other : diagnosis.party).operation];
     if (step === undefined) return [];
-    const excerpt = step.text.endsWith('...') && excerptOfStep(step, conflictingColumnsOf(diagnosis, step));
+    const excerpt = excerptOfStep(step, () => conflictingColumnsOf(diagnosis, step));
     return {
       operation,
       role,

@@ -15,10 +15,10 @@ import { type ComparisonFinding, type Impact, impacts, labelOfExperiment, nameOf
 import type { Objection } from '../judge/judge.ts';
 import type { Advice } from '../remedies/advice.ts';
 import { harmOf } from '../report/harm/harm.ts';
-import { impactOf } from '../report/harm/impact.ts';
 import type { Survey } from '../survey/survey.ts';
 import { matchesPattern } from '../terms/name-words.ts';
 import { findingOf } from './finding-of.ts';
+import { impactOf } from './impact.ts';
 
 /** More such lines would bury the finding. Its aliases are complete. */
 const MOST_RELATED_LINES = 8;

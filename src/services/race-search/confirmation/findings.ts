@@ -12,7 +12,6 @@ import type { Objection } from '../judge/judge.ts';
 import { solosOf } from '../judge/serial-orders.ts';
 import { Advice, PENDING } from '../remedies/advice.ts';
 import { tryRemedies } from '../remedies/trials.ts';
-import { describeRun } from '../report/requests.ts';
 import type { ComparisonOptions } from '../report/result.ts';
 import type { OpenCycle } from '../survey/reach.ts';
 import { holdsForRealCalls } from '../survey/second-guards.ts';
@@ -21,6 +20,7 @@ import type { ExcuseId } from '../terms/excuse-table.ts';
 import { matchesPattern } from '../terms/name-words.ts';
 import { Causes } from './causes.ts';
 import { judgeWithJobs, mayLackJobs } from './jobs.ts';
+import { describeRun } from './requests.ts';
 import { Review } from './review.ts';
 import { type Sighted, Sightings } from './sightings.ts';
 

@@ -1,14 +1,14 @@
 /** Ranks the damage of a conflict, so that a report can begin with the worst finding. It never changes a verdict. */
-import { hasKeys, outlineOfStep } from '../../../stores/index.ts';
-import type { Conflict } from '../../causes/conflicts.ts';
-import type { Difference, Line } from '../../effects/difference.ts';
-import { answerOf, type Trial } from '../../effects/effects.ts';
-import { isNumber } from '../../effects/values.ts';
-import type { Impact } from '../../judge/finding.ts';
-import type { CallFailure, Objection } from '../../judge/judge.ts';
-import type { Survey } from '../../survey/survey.ts';
-import { discrepanciesOf } from './discrepancies.ts';
-import { collisionWith } from './harm.ts';
+import { hasKeys, outlineOfStep } from '../../stores/index.ts';
+import type { Conflict } from '../causes/conflicts.ts';
+import type { Difference, Line } from '../effects/difference.ts';
+import { answerOf, type Trial } from '../effects/effects.ts';
+import { isNumber } from '../effects/values.ts';
+import type { Impact } from '../judge/finding.ts';
+import type { CallFailure, Objection } from '../judge/judge.ts';
+import { discrepanciesOf } from '../report/harm/discrepancies.ts';
+import { collisionWith } from '../report/harm/harm.ts';
+import type { Survey } from '../survey/survey.ts';
 
 /** A number with any other name, such as a counter of views, ranks like other wrong data. */
 const AMOUNT = /amount|balance|credit|price|cents|total|stock|quantity|points|quota|remaining|available|fund|paid/i;
