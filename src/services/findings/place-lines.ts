@@ -21,9 +21,10 @@ export function describeState({ state, finding, review, obstacle }: Place): stri
 }
 
 function adviseOn([action, [first, ...others]]: readonly [string | undefined, readonly Place[]]): string {
-  const { request, operations, source } = first as Place;
+  const { request, operations, source, obstacle } = first as Place;
   const place = `${request ?? operations[0]}${source === null ? '' : ` at ${source.file}:${source.line}`}`;
-  return `To reach ${others.length === 0 ? place : `${others.length + 1} of them`}, ${action}.`;
+  const reason = others.length === 0 ? `, because ${obstacle?.reason}` : ` and ${others.length} more`;
+  return `Not reached: ${place}${reason}. To test that, ${action}.`;
 }
 
 /** The summary line, with a count for each state. Empty if there are no places. */

@@ -116,7 +116,10 @@ export class Advice {
 
   #textOf(advice: string, means: Means | undefined): Pick<Remedy, 'advice' | 'inFramework'> {
     const inFramework = this.#framework && means && describeCall(this.#framework, means);
-    return { advice: withoutRepeatedFile(advice), ...(inFramework !== undefined && { inFramework }) };
+    return {
+      advice: withoutRepeatedFile(advice).replace(/(`[^`]+`)(.*)\1/, '$1$2that statement'),
+      ...(inFramework !== undefined && { inFramework }),
+    };
   }
 
   #remedyOf({ candidate, status, result, followUp: seen }: Tried): Remedy {

@@ -35,6 +35,8 @@ const hasDuplicate = ({ objection }: Terms, path: string): boolean =>
     return Array.isArray(array) && new Set(array.map(textOf)).size < array.length;
   });
 
+const TIMESTAMP = /(_at|At|_time|Time)$/;
+
 /** Whether its condition tests a column that it changes. */
 const isConditional = (write: ServiceStep): boolean =>
   outlineOfStep(write).filterNames.some((name) => columnWritesOf(write).some(({ column }) => `${name}.`.startsWith(`${column}.`)));
@@ -43,8 +45,9 @@ const isConditional = (write: ServiceStep): boolean =>
 function checkResult(terms: Terms): Suggestion | null {
   const { party, other, harmful, later } = terms;
   const isRefused = [party, other].some(({ path }) => path.findLast((step) => harmful && isSameStatement(harmful, step))?.rowCount === 0);
-  const advice = `In the request that loses, ${later} already changes nothing. Check its result before the request has any other effect.`;
-  return isRefused ? ['check-result', advice + claimFirst(terms)] : null;
+  const advice = `In the slower request, ${later} already changes nothing. Check its result before the request has any other effect.`;
+  const retry = `The slower request fails because ${later} finds its data changed. Catch that error, and start again at ${terms.earlier}.`;
+  return isRefused ? ['check-result', terms.objection.kind === 'error' ? retry : advice + claimFirst(terms)] : null;
 }
 
 /** An outside call between a check and its write would still be made twice. */
@@ -250,6 +253,12 @@ export function suggestionFor(diagnosis: Diagnosis, damage: readonly string[]): 
     otherOperation: diagnosis.other.operation,
     sharesTransaction: first !== undefined && harmful !== undefined && inOneTransaction(party.path, first, harmful),
     overwritesFirst: first !== undefined && harmful !== undefined && overwrites(harmful, first),
-    fields: (diagnosis.kind === 'duplicate number' && greatest) || fields.slice(0, 3).join(' and ') || `the new value of ${subject}`,
+    fields:
+      (diagnosis.kind === 'duplicate number' && greatest) ||
+      fields
+        .filter((name) => !TIMESTAMP.test(name))
+        .slice(0, 3)
+        .join(' and ') ||
+      `the new value of ${subject}`,
   });
 }

@@ -227,10 +227,10 @@ export class RemedyTrial {
 
   #describeHandling(): string {
     const { kind, harmful } = this.#advice.diagnosis;
-    const errors = [...this.#loserErrors].join(' or ');
+    const errors = [...this.#loserErrors].filter((error, _, all) => error !== 'an error' || all.length === 1).join(' or ');
     if (this.#loserErrors.has(`error ${serializationCodeOf(harmful)}`)) return retryAfter(errors);
-    const reaction = kind === 'duplicate number' ? 'retry with a new number' : 'answer as if it had come second';
-    return `The loser then gets ${errors}: ${harmful?.isInTransaction === true ? 'roll back, and ' : ''}${reaction}.`;
+    const reaction = kind === 'duplicate number' ? 'retry with a new number' : 'respond as when the check fails';
+    return `The slower request then gets ${errors}: catch it, ${harmful?.isInTransaction === true ? 'roll back, ' : ''}and ${reaction}.`;
   }
 
   #newErrorsIn(outcome: Pick<Outcome, 'steps'>): readonly string[] {

@@ -11,6 +11,8 @@ import { type FieldDifference, isTime, valuesOf } from './discrepancies.ts';
 const LONGEST_VALUE = 44;
 const CHARACTERS_BEFORE_DIFFERENCE = 12;
 const MOST_ITEMS = 4;
+/** Stands for a generated value, which is not compared. */
+const PLACEHOLDER = /^<(number|name)>$/;
 
 export const isRow = ({ store }: Fact): boolean => hasRows(store);
 
@@ -30,7 +32,7 @@ function textInWords(text: string, other = ''): string {
 
 /** `others` are the items with which these are contrasted. */
 export function valueInWords(items: readonly string[], others: readonly string[] = []): string {
-  if (items.length === 0) return 'nothing';
+  if (items.length === 0) return others.length > 1 ? '[]' : 'nothing';
   if (items.length === 1 && others.length <= 1) return textInWords(items[0] as string, others[0]);
   if (Math.max(items.length, others.length) <= MOST_ITEMS) return `[${items.map((item) => textInWords(item)).join(', ')}]`;
   const shared = new Set(others);
@@ -58,7 +60,11 @@ export function tellingPathsOf(line: Line): readonly string[] {
   const { fact, leaves } = line;
   const isContent = (path: string): boolean => isRow(fact) || /^(value|body)(\.|$)/.test(path.slice(fact.scope.length + 1));
   return [...valuesOf(line)].flatMap(([path, texts]) =>
-    isContent(path) && leaves.get(path) === texts.toSorted().join() && texts.some((text) => text !== '' && !isTime(text)) ? path : [],
+    isContent(path) &&
+    leaves.get(path) === texts.toSorted().join() &&
+    texts.some((text) => text !== '' && !isTime(text) && !PLACEHOLDER.test(text))
+      ? path
+      : [],
   );
 }
 
@@ -76,7 +82,7 @@ export function subjectOf(fact: Fact): string {
   if (store === 'answer') return `the answer to ${title}`;
   if (store === 'stub') return `the stub's ${title}`;
   if (hasKeys(store)) return `the key ${oneLine(title, 2 * LONGEST_VALUE)}`;
-  const columns = keyColumns.filter((name) => Object.hasOwn(value, name));
+  const columns = keyColumns.filter((name) => Object.hasOwn(value, name) && !PLACEHOLDER.test(String(value[name])));
   const keys = columns.map((name) => valueInWords([...leavesOf(value[name] ?? null, '').values()].flat()));
   if (keys.length === 0) return `a ${nounOfStore(fact.store)} of ${title}`;
   return `${title} ${nounOfStore(fact.store)} ${/^_?id$/i.test(columns.join()) ? keys[0] : `(${columns.map((name, i) => `${name} = ${keys[i]}`).join(', ')})`}`;

@@ -103,7 +103,7 @@ it('a shared answer is a finding if it is a ticket number, but not if it may be 
 it('two equal requests that each pay out the whole balance are a finding', async () => {
   const { findings } = await compare(PAY_OUT);
   expect(findings.map(({ name, summary }) => [name, summary])).toEqual([
-    ['race:pay+pay:cards', 'one after the other: 1 acknowledged; overlapping: 2, with the same effect on cards'],
+    ['race:pay+pay:cards', '2 calls of pay succeed, but cards is as if only 1 had'],
   ]);
 });
 
@@ -272,7 +272,7 @@ describe('a deadlock', () => {
     const handler = `setTimeout(() => ${work}.catch(() => db.query("INSERT INTO notes VALUES ('done')")), 1);`;
     const { findings } = await compare(handler, { operations });
     expect(findings).toMatchObject([
-      { name: 'error:down+up', summary: expect.stringMatching(/a deadlock ends UPDATE .* in background work/) },
+      { name: 'error:down+up', summary: expect.stringMatching(/^a deadlock in \w+ aborts a statement of background work/) },
     ]);
   });
 
