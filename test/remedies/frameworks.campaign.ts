@@ -51,7 +51,7 @@ function copyProject({ framework, folder, store }: Service): string {
   return project;
 }
 
-/** Checks the service with one operation, which has its race unless `fix` is given. */
+/** Runs `check` on one operation of the service. The operation has a race unless `fix` is given. */
 async function check(project: string, { command, store }: Service, operation: string, fix: Fix | '', ...options: readonly string[]) {
   const env = { FIX: fix, ...(store === 'sqlite' && { SQLITE_FILE: 'shop.db' }) };
   const databases = store === 'sqlite' ? {} : { databases: [store], ...(store === 'postgres' && { setup: './schema.sql' }) };

@@ -83,7 +83,7 @@ export function saveRecording(job: Pick<RecordJob, 'target' | 'readPrivateValues
   return isFinal ? job.target.saveOrRescue(hidden, hideOthers) : job.target.save(hidden, hideOthers);
 }
 
-/** Names only the operations that the user has not seen yet. */
+/** Prints how many operations were saved, and names those that the user has not seen yet. */
 export function printSaved(job: RecordJob, names: readonly string[], shownNames: ReadonlySet<string>): void {
   const others = names.filter((name) => !shownNames.has(name)).join(', ');
   print(job, `Saved ${counted(names.length, 'operation')} in ${job.target.path}${others && `, including ${others}`}.`);

@@ -19,13 +19,13 @@ it.each([
   expect(lines.at(-1)).toMatch(shown);
 });
 
-it('a repeated request that is no operation is printed once, and again with each new error', () => {
+it('a repeated request that is not an operation is printed once, and again with each new error', () => {
   const { lines, log } = openLog();
   for (const error of ['timeout', 'timeout', 'no table']) log.printEntry(entryOf(requestOf('GET /poll'), answerOf('', 500)), error);
   expect(lines.filter((_, i) => i % 2 === 1)).toEqual(['      the service printed: timeout', '      the service printed: no table']);
 });
 
-it('a link of a mail is printed once, with the address of the recorder', () => {
+it("a link in a mail is printed once, with the recorder's address", () => {
   const { lines, log } = openLog();
   log.url = 'http://localhost:3000';
   const links = ['https://shop.example/confirm?t=1', 'https://shop.example/confirm?t=1', 'http://localhost:3000/help'];

@@ -53,7 +53,7 @@ export class LiveLog {
     this.#job.io.out(oneLine(this.#job.redact(line)));
   }
 
-  /** A page that polls would otherwise repeat the same lines. */
+  /** Skips lines that were printed before. A page that polls would otherwise repeat them. */
   #printOnce(...lines: readonly string[]): void {
     if (!this.#printed.has(lines.join())) for (const line of lines) this.#print(line);
     this.#printed.add(lines.join());

@@ -19,7 +19,7 @@ import { printPrivateContent, printSecretTraces, tryCredentials } from './try-cr
 
 /** Saving takes at most this share of the time. */
 const SAVING_SHARE = 0.1;
-/** After Ctrl-C, the main thread ends a command that sends no message. */
+/** After Ctrl-C, the main thread ends a silent command, so the replay sends its progress at this interval. */
 const KEEP_ALIVE_MS = 1000;
 
 type Provisional = { readonly addition: Addition; readonly recorded: RecordedSession; readonly saved: Recording };
@@ -38,7 +38,7 @@ function additionOf(job: RecordJob, { names }: LiveLog, { entries, queueConsumer
   );
 }
 
-/** What this leaves is safe to commit if the process is killed. */
+/** Saves the recording without its credentials, so that the file is safe to commit if the process is killed. */
 function saveProvisionally(job: RecordJob, { entries, credentials }: Addition, recorded: RecordedSession, isFinal: boolean): Recording {
   const { notTested, problem } = recorded;
   const saved = saveRecording(job, { entries: withholdCredentials(entries, credentials), notTested }, isFinal);

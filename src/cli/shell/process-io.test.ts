@@ -10,7 +10,7 @@ function openLine(isTTY: boolean) {
   return { written, line: new ProgressLine({ isTTY, columns: 30, write }, () => Date.now()) };
 }
 
-it('in a log, the current phase and its duration follow each eight seconds of silence', () => {
+it('in a log, the current phase and its duration are printed after every eight seconds of silence', () => {
   const { written, line } = openLine(false);
   line.showPhase('starting the databases');
   vi.advanceTimersByTime(3000);
@@ -34,7 +34,7 @@ it('a log gets no phase while other lines are printed', () => {
   expect(written).toEqual([]);
 });
 
-it('a terminal gets one line that keeps its duration visible, returns after other output, and ends with the command', () => {
+it('on a terminal, the phase line keeps its duration visible, is redrawn after other output, and is cleared at the end', () => {
   const { written, line } = openLine(true);
   line.showPhase('setup: python manage.py migrate');
   vi.advanceTimersByTime(500);

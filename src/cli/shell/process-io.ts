@@ -9,7 +9,7 @@ import { CommandThread } from './supervision/command-thread.ts';
 
 const REDRAW_MS = 100;
 const PLAIN_LINE_MS = 10_000;
-/** The phase is shown after this much silence. The margin to ten seconds is for a busy machine. */
+/** The phase is shown after this much silence. 8 s leaves a busy machine some margin below the promised 10 s. */
 const SILENCE_MS = { terminal: 500, plain: 8000 };
 /** The exit code of a process ended by SIGPIPE. */
 const READER_GONE = 141;

@@ -145,10 +145,10 @@ export class FindingsReport {
 
   /** Hands over the report of the search as it is now, without any further run. Withdraws the report if no finding is left. */
   handOver(search: FinishedSearch): void {
-    search.io.handOver?.(search.searched.findings.length === 0 ? null : this.#rest(search));
+    search.io.handOver?.(search.searched.findings.length === 0 ? null : this.#render(search));
   }
 
-  /** Shrinks and explains the finding. `sharers` findings share the time for shrinking: by default, half is kept for later ones. */
+  /** Shrinks and explains the finding. It gets 1/`sharers` of the remaining time for shrinking, and later findings get the rest. */
   async explain(search: FinishedSearch, finding: Finding, sharers = 2): Promise<void> {
     const { simulated, io } = search;
     const what = isSingle(search) ? `the failure of seed ${finding.failure.seed}` : finding.name;
@@ -164,20 +164,20 @@ export class FindingsReport {
     });
     this.#shrinkMsLeft -= explained.seconds * 1000;
     this.#explainedByCause.set(causeKeyOf(finding), explained);
-    io.handOver?.(this.#rest(search));
+    io.handOver?.(this.#render(search));
   }
 
   /** Explains the remaining findings, and delivers the report. Returns the exit code. */
   async finish(search: FinishedSearch): Promise<number> {
     const { searched, io } = search;
     this.#isAnnounced = true;
-    const rest = this.#rest(search);
+    const report = this.#render(search);
     announce(search, io);
-    io.handOver?.(rest);
+    io.handOver?.(report);
     const remaining = searched.findings.filter((finding) => !this.#explainedByCause.has(causeKeyOf(finding)));
     for (const [index, finding] of remaining.entries())
       await this.explain(search, finding, Math.max(1, remaining.slice(index).filter(({ origin }) => origin === 'seed').length));
-    return io.handOver === undefined ? deliverReport(this.#rest(search), io) : rest.exit;
+    return io.handOver === undefined ? deliverReport(this.#render(search), io) : report.exit;
   }
 
   /** Each finding with its latest name and details, which may have changed since it was explained. */
@@ -188,8 +188,8 @@ export class FindingsReport {
     }));
   }
 
-  /** The text and the files. */
-  #rest(search: FinishedSearch): PendingReport {
+  /** Renders the report's text and files. */
+  #render(search: FinishedSearch): PendingReport {
     const { file, args, io } = search;
     const explained = this.#explainedFindings(search);
     const report = violationReport(search, explained, this.announced);

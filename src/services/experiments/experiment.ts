@@ -177,7 +177,7 @@ const REFUSALS: readonly (number | null)[] = [401, 403, 419, 440];
 export const refusesLogin = (status: number | null): boolean => REFUSALS.includes(status);
 export const asksToTryAgain = (status: number | null): boolean => status === 425 || status === 429 || status === 503;
 
-/** A recorded request that is refused in a body or by a redirect has an error status in its `Answer`. Returns the status that was sent. */
+/** Returns the real status of a response that refuses in its body or by a redirect. Its `Answer` has an error status instead. */
 const sentStatusIn = (body?: Json): number | null =>
   isObject(body) && typeof body.refusal === 'string' && typeof body.sentStatus === 'number' ? body.sentStatus : null;
 

@@ -14,7 +14,7 @@ export interface RecordedOperation {
   readonly name: string;
   /** Its method and path. */
   readonly request: string;
-  /** The fields that tell requests to one path apart, such as `action=delete`. */
+  /** The fields that distinguish requests to the same path, such as `action=delete`. */
   readonly selectors?: readonly string[];
   /** Ends the message that it no longer replays, for example with the variables that it sends. */
   readonly failureHint?: string;

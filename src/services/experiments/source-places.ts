@@ -24,13 +24,13 @@ export interface SourceFrame extends SourceLine {
 /** Longer lines are generated. They are left out and not cut, because a redactor would miss half of a secret. */
 const LONGEST_CODE = 240;
 const CALL_LINES = 4;
-/** A quoted statement takes further lines until it has this length. */
+/** Following lines are appended to a quoted statement until the quote has this length. */
 const QUOTE_LENGTH = 60;
 /** A build may bundle the output of another build, as SvelteKit's adapters do. */
 const MOST_MAPS = 3;
-/** Outside the working folder, a hidden folder such as `.cache` may hold a whole project. */
+/** Matches build output. Hidden folders count only inside the working folder: outside, `.cache` may hold a whole project. */
 const BUILD_FOLDER = /^(?:(?!src\/)[^/]+\/)*(?:dist|build|out)\/|^(?:(?!\.\.\/)[^/]+\/)*\.\w[^/]*\//;
-/** A comment with which a bundler begins a package, or webpack's loader of modules. */
+/** Marks a bundle: the comment that a bundler puts before each package, or webpack's module loader. */
 const BUNDLE = /^\/\/(?:#region)? \S*node_modules\/\S+$|__webpack_require__\(/;
 const PACKAGE_FOLDER = /^.*(?=(?:node_modules|(?:site|dist)-packages)[\\/])/;
 /** `next build` copies its chunks into this folder, and leaves their maps behind. */
@@ -165,7 +165,7 @@ export class SourcePlaces {
     return originals.filter(({ path }) => !isInPackage(path)).map((position) => this.#frameOf(position));
   }
 
-  /** Includes packages. Leaves out built files without a map, where libraries look like the service's own code, and names the first. */
+  /** Includes packages. Omits built files without a map, where libraries look like the service's code. `unmappedFile` is the first. */
   callersOf(stack: readonly Position[]): { readonly frames: readonly SourceFrame[]; readonly unmappedFile: string | undefined } {
     const originals = stack.flatMap((position) => this.#originalOf(position) ?? []).filter(({ path }) => this.#linesOf(path).length > 0);
     const built = originals.filter(({ path }) => getOrCreate(this.#isBuilt, path, () => this.#looksBuilt(path)));

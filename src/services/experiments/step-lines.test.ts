@@ -71,7 +71,7 @@ describe('the source of a frame', () => {
       expect(framesThroughMap(source)).toMatchObject([{ file: expect.stringMatching(/src\/sell\.js$/), line: 2, code: 'sell();' }]),
   );
 
-  it('is found through two maps, of which the first was copied to another folder, as by an adapter of SvelteKit', () => {
+  it('is found through two source maps when the first was copied to another folder, as SvelteKit adapters do', () => {
     const mapTo = (source: string, mappings: string) => JSON.stringify({ version: 3, sources: [source], names: [], mappings });
     write('kit/src/buy.js', '\nbuy();');
     write('kit/.kit/adapter/buy.js', 'buy();\n//# sourceMappingURL=buy.js.map');

@@ -6,7 +6,7 @@
  *    Its other frames are skipped too, unless the file also has queries of its own, which name their tables.
  * 3. A helper may have only one caller in a run. So of the next frames, the one that spells out the statement is preferred.
  * 4. A helper spells out BEGIN and COMMIT itself. They get the first frame in a file that has the line of another statement.
- * 5. The handler of a package is where the stacks of two statements part, seen from the outside.
+ * 5. If a package handles the request, its handler is the outermost frame at which the stacks of two statements differ.
  */
 import { groupBy } from '../../base/core/index.ts';
 import type { Aim, ServiceStep } from '../steps/index.ts';
@@ -40,20 +40,20 @@ interface CallPath {
 const MOST_HELPER_FRAMES = 3;
 /** A string literal up to its first placeholder. Shorter ones match by chance. */
 const LITERAL = /(?<=['"`}])[^'"`$?%{]{6,40}/g;
-/** Packages that only carry statements. */
+/** Drivers, ORMs and instrumentation: packages that only pass on the statements of their callers. */
 export const CARRIERS =
   /(^|[\\/])(node_modules|\w+-packages)[\\/](pg(-(?!boss)[\w-]+)?|postgres|mysql2?|mongo(db|ose)|ioredis|redis|@redis|undici|kysely|knex|tarn|drizzle-orm|[@.]prisma|sequelize|typeorm|@mikro-orm|sqlalchemy|@opentelemetry|@sentry)[\\/]|adapter|[\\/](db|instrumentation|context)[\\/]/;
 /** The line of a logger, a decorator or a hook, which calls the function that it wraps. */
 const WRAPPER = /\.(apply|call)\((this|target)\b|Reflect\.apply\(|(?<![.\w])(\w+\((\.\.\.|\*)args\b|(next|query)\((args|params)\))/;
 const NEXT = /^[^(]*(?<![.\w])next\(\)/;
 /** A call that passes the request on, as `auth.handler(toWebRequest(event))` does. */
-const HANDOVER = /^[^(]*([hH]andler?|call_next|get_response|resolve|\bapp)\((\w+\(|\{ ?)?(req|request|event|scope|c\.req\.raw)\s*[,)}]/;
+const DELEGATION = /^[^(]*([hH]andler?|call_next|get_response|resolve|\bapp)\((\w+\(|\{ ?)?(req|request|event|scope|c\.req\.raw)\s*[,)}]/;
 
 /** Returns the service's own frames, the innermost first, or those of packages if the service leaves the request to a package. */
 export function selectCallers(frames: readonly SourceFrame[]): readonly SourceFrame[] {
   const callers = frames.filter(({ code, call }) => !WRAPPER.test(code ?? '') && !NEXT.test(call));
-  const handover = callers.findIndex(({ file, call }) => !isInPackage(file) && HANDOVER.test(call));
-  const inHandler = handover < 0 ? callers : callers.slice(0, handover);
+  const delegation = callers.findIndex(({ file, call }) => !isInPackage(file) && DELEGATION.test(call));
+  const inHandler = delegation < 0 ? callers : callers.slice(0, delegation);
   const own = inHandler.filter(({ file }) => !isInPackage(file));
   return own.length > 0 ? own : inHandler;
 }
@@ -95,7 +95,7 @@ function findWrapperFiles(paths: readonly CallPath[]): ReadonlySet<string> {
   return new Set(files.filter((file) => !withQueries.has(file)));
 }
 
-/** Undefined unless a function in a package sends this statement from one line, and another statement from another line. */
+/** Finds the frame of a package function that sends this statement from one line, and a different statement from another line. */
 function findInPackage({ stack, shape }: TracedStatement, others: readonly TracedStatement[]): SourceFrame | undefined {
   const outermostOnlyIn = (own: TracedStep['stack'], other: TracedStep['stack']): SourceFrame | undefined =>
     own.findLast((frame) => !other.some(({ file, line }) => file === frame.file && line === frame.line));

@@ -8,7 +8,7 @@ it.each([
   [302, [['location', '/login']], '', 'status 302 with a refusal'],
   [422, [], '{"error":"sold out"}', 'status 422'],
   [0, [], '', 'no answer'],
-])('a report shows the status that a refusal was sent with: %i', async (status, headers, body, words) => {
+])('a report shows the real HTTP status of a refusal: %i', async (status, headers, body, words) => {
   const request = { method: 'POST', path: '/orders', headers: [], body: '' } as unknown as RequestMessage;
   const response = { status, headers, body } as unknown as ResponseMessage;
   const result = operationResultOf(response, refusalOf(request, response));

@@ -83,7 +83,7 @@ export interface ServiceStep extends Aim, StatementTraits {
   readonly isInTransaction: boolean;
   /** It found nothing and changed nothing. */
   readonly isEmpty: boolean;
-  /** Present if its only result is a count of 0. */
+  /** Present if the step's only result is a count of 0. */
   readonly countsZero?: true;
   /** Present for a write that has failed, or whose condition did not hold. */
   readonly hasChangedNothing?: true;

@@ -54,7 +54,7 @@ export interface ServerLocks {
   beginSnapshot(first: ServiceStep, areInOneTransaction: boolean): readonly string[] | null;
 }
 
-/** A remedy that needs a change of the service's logic. `call` is the cell of a framework that carries it out. */
+/** A remedy that needs a change of the service's logic. `call` selects the matching call in the table of frameworks. */
 export type Suggestion = readonly [kind: string, advice: string, call?: Cell];
 
 /** The two blamed steps of a race. `earlier` and `later` name them in a sentence. */

@@ -34,7 +34,7 @@ export const withRowLock = ({ text }: ServiceStep): string | null => (text.endsW
 /** Empty for a step of neither SQL nor MongoDB. */
 export const outlineOfStep = (step: ServiceStep): SqlOutline => step.outline ?? outlineOf(mainStatementOf(step), sqlOf(step)[1]);
 
-/** The statement, shortened around some lower-case columns and its WHERE clause. Empty unless the step's text is one cut statement of SQL. */
+/** Shortens the statement around the given lower-case columns and its WHERE clause. Empty unless the step's text is truncated SQL. */
 export const excerptOfStep = (step: ServiceStep, listColumns: () => readonly string[]): string =>
   step.text.endsWith('...') ? excerptOfSql(tokensOf(mainStatementOf(step), sqlOf(step)[1]), listColumns(), LONGEST_EXCERPT) : '';
 

@@ -99,7 +99,7 @@ export interface Exchange {
   /** The exchange has no accesses, and uses nothing that other connections share. */
   readonly usesNoData?: boolean;
   readonly traits?: StatementTraits;
-  /** Its only result is a count of 0. */
+  /** Present if the statement's only result is a count of 0. */
   countsZero?: true;
   /** An answer of 0 or nil is a count or a former value, and does not say that the write was skipped. */
   readonly alwaysApplies?: boolean;

@@ -17,7 +17,7 @@ export interface ReportDocument extends CheckedRun {
   /** A sentence about all checks, with which the page opens. */
   readonly summary?: string;
   readonly verdict: Verdict;
-  /** The page names a violation as its command does: VIOLATION for `simulate`, and otherwise FAIL. */
+  /** Selects the label of a violation, to match the terminal: VIOLATION for `simulate`, and otherwise FAIL. */
   readonly isSimulated?: boolean;
   /** A plain value, shown as JSON. */
   readonly scenario: unknown;

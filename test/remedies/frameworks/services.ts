@@ -19,11 +19,11 @@ export interface Service {
   install(folder: string): void;
   /** For each fix, the call that the advice has to name and that the service's source has to contain. */
   readonly calls: { readonly [fix in Fix]?: string };
-  /** A fix that is only suggested here, although other frameworks get a trial of it. */
+  /** A fix that Lightcone only suggests for this framework, but tries for the others. */
   readonly untried?: Fix;
 }
 
-/** The command runs unless `result` exists. */
+/** Runs the command unless the path `result` exists. */
 const runOnce = (result: string, command: string) => (cwd: string) => {
   if (!existsSync(join(cwd, result))) execSync(command, { cwd, stdio: 'pipe' });
 };

@@ -8,7 +8,7 @@ import { goToTimeline } from './counterexample.tsx';
 import { StoreContext, useStore } from './state.ts';
 import { WithCode } from './with-code.tsx';
 
-/** Has the name that the page's command prints. The commands for histories and real clusters say FAIL. */
+/** Labels the verdict as the command that wrote the page does. The commands for histories and real clusters print FAIL. */
 export function VerdictBadge({ verdict }: { readonly verdict: Verdict }) {
   const meta = useContext(StoreContext)?.report.meta;
   const saysFail = verdict === 'violation' && meta !== undefined && meta.isSimulated !== true;

@@ -38,7 +38,7 @@ const COMPLETE: RealResult = {
   servers: ['PostgreSQL 15.8'],
 };
 
-/** `early` were announced before the search had this result. */
+/** `early` lists the findings that were announced before the search had this result. */
 function report(
   result: Partial<RealResult>,
   options = '',
@@ -168,7 +168,7 @@ describe('the list of places', () => {
 describe('a finding that was announced during the search', () => {
   const first = { ...RACE, causeId: 'cause 0' };
 
-  it('is printed once, at the end, with the name that accepts no other finding', () => {
+  it('is printed once, at the end, with an `accept` name that matches no other finding', () => {
     const narrowed = { ...first, exactName: `${RACE.name}:status` };
     const { earlyOut, out } = report({ findings: [narrowed] }, '', { early: [first, narrowed] });
     expect(earlyOut.trim()).toBe(`found ${RACE.name} (${RACE.summary})`);
@@ -334,12 +334,12 @@ describe('a finding with a cause and remedies', () => {
     expect(report({ findings }, '--verbose').out.match(parts)).toHaveLength(6);
   });
 
-  it('keeps the sentence about a cause that its steps do not show', () => {
+  it('explains its cause in a sentence if the steps alone do not show the cause', () => {
     const { out } = report({ findings: [{ ...tried, cause: { ...cause, kind: 'read skew' } }] });
     expect(out).toContain('Cause: read skew. It writes a stale value.');
   });
 
-  it('fits 100 lines with six others, counting the lines of the search', () => {
+  it('fits in 100 lines together with six other findings and the output during the search', () => {
     const findings = many(7, { harm: 'a harm that needs two lines '.repeat(5), remedies: [{ ...index, advice: 'Lock. '.repeat(25) }] });
     const { earlyOut, out } = report({ findings }, '', { early: findings });
     expect((earlyOut + out).split('\n').length).toBeLessThanOrEqual(100);
@@ -372,7 +372,7 @@ describe('a finding with a cause and remedies', () => {
     expect(out).toContain('Lock app/a/pay.js:7 and cart.js:7, from lib/db.js:1 to db.js:2.');
   });
 
-  it('gives each step one line after the first of many findings', () => {
+  it('has one line per step in a long report, unless it is the first finding', () => {
     const named = { ...cause, statements: statements.map((each) => ({ ...each, table: 'orders' })) };
     const { out } = report({ findings: many(3, { cause: named }) });
     expect([out.match(/^ {7}UPDATE/gm)?.length, out.match(/\.{3} {2}\(UPDATE orders\)$/gm)?.length]).toEqual([3, 6]);

@@ -89,7 +89,7 @@ const sanitize = (check: FinishedCheck): FinishedCheck => ({
   judged: redactValue(check.judged, (text) => oneLine(check.redact(text))),
 });
 
-/** Announces the findings that are new, and hands over the report. With `--json`, the lines go to standard error, where scripts read them. */
+/** Announces new findings and updates the pending report. With `--json`, the lines go to standard error, where scripts read them. */
 export function reportSoFar(given: FinishedCheck, io: Io): void {
   const { judged, announced, args } = sanitize(given);
   const found = [...judged.unconfirmed.map(({ finding }) => finding), ...judged.findings];
@@ -103,7 +103,7 @@ export function reportSoFar(given: FinishedCheck, io: Io): void {
   if (lines.length > 0) io[args.has('json') ? 'err' : 'out'](lines.join('\n'));
 }
 
-/** The text and the files. The outputs for a pull request need the real paths, and redact their own texts. */
+/** Renders the report's text and files. The outputs for a pull request need the real paths, and redact their own texts. */
 export function renderReport(check: FinishedCheck, io: Io): PendingReport {
   const report = reportOf(sanitize(check));
   const output = recordOutput(io, (recorded) => showReport(recorded, report));

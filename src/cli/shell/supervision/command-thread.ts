@@ -100,7 +100,7 @@ export class CommandThread {
     // The time zone of simulated services is one of the environment.
     const options = { workerData, stdin: true, stdout: this.#isJson, env: SHARE_ENV, resourceLimits: heapLimitsOf(name) } as const;
     this.#worker = new Worker(entry, options);
-    // What a user's definition prints must not join the progress line, or precede the document.
+    // Output of the user's definition must not be appended to the progress line, or precede the JSON document.
     for (const stream of [this.#worker.stdout, this.#worker.stderr]) stream.prependListener('data', () => terminal.line.clear());
     if (this.#isJson) this.#worker.stdout.pipe(process.stderr);
     this.#worker.on('message', (message: WorkerMessage) => this.#receive(message));

@@ -64,7 +64,7 @@ export function blamedStepsOf(diagnosis: Diagnosis): BlamedSteps {
   return { first: diagnosis.first === harmful ? undefined : diagnosis.first, rival: diagnosis.rival, harmful };
 }
 
-/** For an UPDATE: the columns that differ from the serial run, or else those that have changed. An INSERT also keeps those of the check. */
+/** Returns the columns that differ from the serial run, or else the changed columns. An INSERT adds the check's filter columns. */
 function conflictingColumnsOf({ objection, first }: Diagnosis, step: ServiceStep): readonly string[] {
   const difference = objection.kind === 'effects' || objection.kind === 'results' ? objection.difference : undefined;
   const isOfStep = ({ fact }: Line): boolean => intersects(step.writes, [nameOfFact(fact)]);

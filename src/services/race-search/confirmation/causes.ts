@@ -46,7 +46,7 @@ interface Cause {
   /** Maps each other broad name of this cause to its headline and impact. */
   readonly related: Map<string, { readonly harm: string; readonly impact: Impact }>;
   readonly firstImpact: Impact;
-  /** The worst of all its conflicts. */
+  /** The worst impact among the cause's conflicts. */
   impact: Impact;
 }
 
@@ -82,9 +82,9 @@ export class Causes {
         .sort(([, a], [, b]) => impacts.indexOf(a.impact) - impacts.indexOf(b.impact));
       const ownRank = impacts.indexOf(cause.firstImpact);
       // An error is the symptom that users report, even if wrong data is worse.
-      const tellsMore = (name: string, impact: Impact): boolean =>
+      const isWorthNaming = (name: string, impact: Impact): boolean =>
         impacts.indexOf(impact) < ownRank || (name.startsWith('error:') && finding.kind !== 'error');
-      const [otherName, worst] = others.find(([name, { impact }]) => tellsMore(name, impact)) ?? [];
+      const [otherName, worst] = others.find(([name, { impact }]) => isWorthNaming(name, impact)) ?? [];
       const lines = others.slice(0, MOST_RELATED_LINES).map(([name, { harm }]) => `The same cause gives ${name} (${harm}).`);
       if (others.length > lines.length) lines.push(`It has ${others.length - lines.length} more names.`);
       const ownNames = [finding.name, ...namesOf(conflict).filter((name) => name.length > finding.name.length)];

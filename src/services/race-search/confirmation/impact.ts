@@ -10,15 +10,15 @@ import { discrepanciesOf } from '../report/harm/discrepancies.ts';
 import { collisionWith } from '../report/harm/harm.ts';
 import type { Survey } from '../survey/survey.ts';
 
-/** A number with any other name, such as a counter of views, ranks like other wrong data. */
+/** Names of fields that hold an amount. Any other wrong number, such as a view counter, ranks as ordinary wrong data. */
 const AMOUNT = /amount|balance|credit|price|cents|total|stock|quantity|points|quota|remaining|available|fund|paid/i;
 const LOG = /(^|_)(logs?|audits?|history|activity|activities)($|_)/i;
 
 const countSuccesses = ({ outcome }: Trial): number => outcome.answers.filter(({ ok }) => ok).length;
 
-const passesRefusal = ({ trial, order }: Objection): boolean => countSuccesses(trial) > countSuccesses(order);
+const hasExtraSuccess = ({ trial, order }: Objection): boolean => countSuccesses(trial) > countSuccesses(order);
 
-/** A whole row counts with all its fields, so that a payment that is booked twice is a wrong amount. */
+/** All fields of an extra or missing row are checked, so that a payment that is booked twice counts as a wrong amount. */
 const hasWrongAmount = (difference: Difference): boolean =>
   discrepanciesOf(difference).some(({ line: { fact, leaves }, fields }) =>
     (fields.length > 0 ? fields.map(({ path }) => path) : [...leaves.keys()]).some(
@@ -26,19 +26,19 @@ const hasWrongAmount = (difference: Difference): boolean =>
     ),
   );
 
-/** The request has lost the race for a key, or would have been refused anyway. Deadlocks and locked databases need other fixes. */
+/** Whether the request got a duplicate key, or would have been refused anyway. Deadlocks and locked databases do not count. */
 function isErrorOfLoser({ trial, order }: Objection, failure: CallFailure): boolean {
   if (failure.kind === 'a failed statement') return collisionWith(trial, failure.errorCode) === 'a duplicate key';
   return failure.kind === 'a duplicate key' || (failure.kind === 'server-error' && answerOf(order, failure.id)?.ok === false);
 }
 
-/** The request has found a whole table empty and fills it. No request deletes from that table, so the race is possible only once. */
+/** Whether the request fills a table that it found empty, and no request deletes from that table. Such a race can happen only once. */
 function needsEmptyTable({ profiles }: Survey, { cycle, objection }: Conflict): boolean {
   if (cycle === undefined || cycle.closing.data !== cycle.opening.data || cycle.closing.to.access.action !== 'insert') return false;
   const { step, access } = cycle.opening.from;
   if (hasKeys(step.peer) || outlineOfStep(step).conditions?.length !== 0) return false;
-  // A count that refuses the second request may guard a limit, and a count that is stored may give the next number.
-  const isEmpty = step.isEmpty ? outlineOfStep(step).greatestOf === null : step.countsZero === true && !passesRefusal(objection);
+  // Two reads do not count: a count that refuses the second request may enforce a limit, and a maximum may give the next number.
+  const isEmpty = step.isEmpty ? outlineOfStep(step).greatestOf === null : step.countsZero === true && !hasExtraSuccess(objection);
   const accesses = [...profiles.values()].flatMap(({ paths }) => paths.flat()).flatMap((each) => each.accesses);
   return isEmpty && !accesses.some(({ name, action }) => name === access.name && action === 'delete');
 }
@@ -50,7 +50,7 @@ export function impactOf(survey: Survey, conflict: Conflict): Impact {
   const damaged = [...objection.difference.extra, ...objection.difference.missing];
   if (damaged.some(({ fact }) => fact.kind === 'called') || hasWrongAmount(objection.difference)) return 'amount';
   if (needsEmptyTable(survey, conflict)) return 'empty-table';
-  if (passesRefusal(objection) && conflict.cycle?.opening.from.step.aggregate !== undefined) return 'amount';
+  if (hasExtraSuccess(objection) && conflict.cycle?.opening.from.step.aggregate !== undefined) return 'amount';
   const ambient = survey.starts.recorded?.ambientEffects ?? [];
   const isSideData = ({ fact }: Line): boolean => fact.expires || LOG.test(fact.place) || ambient.some(({ place }) => place === fact.place);
   return damaged.length > 0 && damaged.every(isSideData) ? 'other' : 'data';

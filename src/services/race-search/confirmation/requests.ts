@@ -1,13 +1,13 @@
-/** The requests of a finding with their methods and paths, and its fault. The name of an operation alone may mislead. */
+/** Describes a finding's requests by method and path, since an operation's name alone may mislead. Also describes the injected fault. */
 import { faultOf } from '../../faults/index.ts';
 import type { ComparisonFinding, FindingRequest } from '../judge/finding.ts';
 import type { Survey } from '../survey/survey.ts';
 
-/** Leaves out the query, which may have a token. */
+/** Leaves out the query string, which may contain a token. */
 const REQUEST_LINE = /^([A-Z]+) (?:\w+:\/\/[^/\s]*)?(\/[^\s?#]{0,99})/;
 const MOST_ROUTES = 3;
 
-/** An operation that was written by hand may send several requests. Those that can write are named, or else the reading ones. */
+/** A hand-written operation may send several requests. Names the routes that can write, or all routes if none can. */
 function routesIn(requests: readonly string[]): string | null {
   const routes = [...new Set(requests.flatMap((request) => REQUEST_LINE.exec(request)?.slice(1).join(' ') ?? []))];
   const writing = routes.filter((route) => !/^(GET|HEAD|OPTIONS) /.test(route));
@@ -15,7 +15,7 @@ function routesIn(requests: readonly string[]): string | null {
   return [...named.slice(0, MOST_ROUTES), ...(named.length > MOST_ROUTES ? ['...'] : [])].join(', then ') || null;
 }
 
-/** `sent` are the requests of the call in question. Without them, those of the operation's first success count. */
+/** `sent` lists the requests of one call. If it has no route, the requests of the operation's first successful call are used. */
 export function routeOf({ starts, profiles }: Survey, operation: string, sent: readonly string[] = []): string | null {
   const { request, selectors = [] } = starts.recorded?.operations.find(({ name }) => name === operation) ?? {};
   if (request !== undefined) return selectors.length === 0 ? request : `${request}?${selectors.join('&')}`;

@@ -26,8 +26,8 @@ export const findingKinds = [
 export type FindingKind = (typeof findingKinds)[number];
 
 /**
- * The kinds of damage, the worst first. `amount` is a wrong amount, a passed limit or a wrong outside call. `data` is a duplicate or lost
- * data. The last two are minor: a race that needs an empty table, and a server error for the loser of a race that leaves no wrong data.
+ * The kinds of damage, the worst first. `amount` is a wrong amount, an exceeded limit or a wrong outside call. `data` is duplicated or
+ * lost data. The last two are minor: a race that needs an empty table, and a server error for the losing request with no wrong data.
  */
 export const impacts = ['amount', 'data', 'other', 'empty-table', 'server-error'] as const;
 
@@ -35,9 +35,9 @@ export type Impact = (typeof impacts)[number];
 
 export interface FindingRequest {
   readonly operation: string;
-  /** Its method and path. Null if it sends no HTTP request. */
+  /** The request's method and path. Null if the operation sends no HTTP request. */
   readonly route: string | null;
-  /** Present if it has ended before the overlap, but has a statement of the cause. */
+  /** Present if the request ended before the overlap, but sent one of the cause's statements. */
   readonly isEarlier?: true;
 }
 
@@ -52,9 +52,9 @@ export interface DescribedFinding {
   readonly details: readonly string[];
   /** The damage in the application's own words, as a headline. Absent: the summary says it. */
   readonly harm?: string;
-  /** @internal The calls that show it. Absent for a finding of a seed. */
+  /** @internal The requests that reproduce the finding. Absent for a finding of a seed. */
   readonly requests?: readonly FindingRequest[];
-  /** @internal The fault that its run needs, in sentences. Absent for a plain overlap. */
+  /** @internal The fault that is needed to reproduce the finding, in sentences. Absent for a plain overlap. */
   readonly fault?: string;
   /** @internal The worst damage of its cause. Absent: `other`. */
   readonly impact?: Impact;
@@ -184,5 +184,5 @@ const MINOR_REASONS: { readonly [impact in Impact]?: string } = {
   'server-error': 'Minor, no wrong data',
 };
 
-/** Why one line is enough for the finding. Undefined unless it is minor. */
+/** Returns why the finding is minor, or undefined if it is not. */
 export const minorReasonOf = ({ impact = 'other' }: DescribedFinding): string | undefined => MINOR_REASONS[impact];

@@ -12,7 +12,7 @@ export interface BlamedStatement {
   readonly text: string;
   /** Present if `text` is cut: the statement, shortened around the columns that conflict and its WHERE clause. */
   readonly excerpt?: string;
-  /** Present if no client waited for it. */
+  /** Present if the statement ran in the background, with no client waiting for it. */
   readonly isBackground?: true;
   /** The table, the pattern of the key, or the host at which it conflicts. */
   readonly table?: string;
@@ -38,7 +38,7 @@ export interface Remedy {
   readonly status: 'works' | 'fails' | 'not-tried' | 'pending';
   /** What to change, in whole sentences. */
   readonly advice: string;
-  /** The call or setting that does it in the application's framework, as a sentence. Absent if the framework is not known. */
+  /** The call or setting that applies the remedy in the application's framework, as a sentence. Absent if the framework is unknown. */
   readonly inFramework?: string;
   /** What the code must also do for the remedy to work, such as retrying a transaction, as a sentence. */
   readonly followUp?: string;
@@ -53,7 +53,7 @@ export interface Remedy {
 /** A remedy that can be tried. */
 export interface Candidate extends Pick<Remedy, 'kind' | 'advice' | 'followUp' | 'code' | 'query'> {
   readonly patch: Patch;
-  /** Absent if no framework has a call for it. */
+  /** Selects the framework call that applies the remedy. Absent if no framework has such a call. */
   readonly means?: Means;
   /** A sentence about what no trial can show. It follows the result if the remedy works. */
   readonly caveat?: string | undefined;

@@ -156,7 +156,7 @@ it.each<[string, Diagnosis, RegExp]>([
 const INSERT = 'INSERT INTO t (id) VALUES (1)';
 const duplicate = (text: string, isInTransaction = false) => ({ ...sql(text, isInTransaction), collision: 'a duplicate key' });
 
-/** Two requests have sent the INSERT, and the second has failed with `after` following. The serial run has `serialInserts` inserts. */
+/** Two requests send the INSERT. The second fails, and then runs the steps `after`. The serial run has `serialInserts` inserts. */
 function collision(failed: { readonly statement: string }, status: number, after: readonly object[] = [], serialInserts = 1): Diagnosis {
   const diagnosis = race('check-then-insert', sql(READ), sql(INSERT));
   const steps = [diagnosis.harmful, { ...failed, signature: failed.statement }, ...after];
@@ -180,8 +180,8 @@ it.each<[string, Diagnosis, RegExp]>([
 const adviceOn = (diagnosis: Diagnosis): Advice => new Advice({ damage: [] } as unknown as Conflict, diagnosis, []);
 
 it.each<[string, TrialResult, readonly (readonly string[])[]]>([
-  ['only leaves the second race is listed for the first alone', { status: 'fails', result: '' }, [['works'], []]],
-  ['does harm in the second trial fails for both', { status: 'fails', result: '', isHarmful: true }, [['fails'], ['fails']]],
+  ['does not fix a second finding is listed only for the first', { status: 'fails', result: '' }, [['works'], []]],
+  ['does harm in the trial of a second finding fails for both', { status: 'fails', result: '', isHarmful: true }, [['fails'], ['fails']]],
 ])('a lock that works for one finding and %s', (_, second, expected) => {
   const all = [WRITE, 'UPDATE u SET n = 2'].map((write) => adviceOn(race('lost update', sql(READ), sql(write))));
   for (const [i, advice] of all.entries()) {
@@ -198,12 +198,12 @@ it('advice names a file once, and then only its lines', () => {
   );
 });
 
-it('a serializable transaction that was not tried needs a retry', () => {
+it('an untried SERIALIZABLE remedy tells the user to retry the transaction', () => {
   const { remedies } = adviceOn(race('check-then-insert', sql('SELECT count(*) FROM t', true), sql(INSERT, true)));
   expect(remedies[0]).toMatchObject({ kind: 'serializable', followUp: 'Retry the whole transaction after error 40001.' });
 });
 
-it('a transaction that reads a snapshot is not asked for a snapshot', () => {
+it('no snapshot is recommended for a transaction that already reads from a snapshot', () => {
   const reads = [READ, 'SELECT n FROM u'].map((text) => ({ ...sql(text, true), readsSnapshot: true }));
   expect(lockRemedies(race('read skew', ...reads))).toEqual([]);
 });
@@ -211,7 +211,7 @@ it('a transaction that reads a snapshot is not asked for a snapshot', () => {
 it.each([
   ['snapshot', /in join\. Begin it with BEGIN IMMEDIATE\.$/],
   ['lock', /^Use one transaction from the SELECT on t to the UPDATE on t in join\.$/],
-])('SQLite is asked for BEGIN IMMEDIATE only if its transactions lack it (they begin with a %s)', (beginsWith, advice) => {
+])('BEGIN IMMEDIATE is recommended only if the SQLite transactions lack it (they begin with a %s)', (beginsWith, advice) => {
   const steps = [sql(READ), { ...sql('BEGIN', true), kind: 'begin', beginsWith }, sql(WRITE, true)];
   const diagnosis = race('lost update', ...steps.map((step) => ({ ...step, peer: 'sqlite', sqlite: {}, connection: 1 })));
   const rival = { ...diagnosis.harmful, connection: 2 } as ServiceStep;

@@ -28,7 +28,7 @@ export class DatabaseProxy {
   readonly #streams: Admission;
   readonly #framing: Framing;
   readonly #reader: StepReader;
-  /** The last statement of the request that is arriving. PostgreSQL's prepared statements end with a message that has none. */
+  /** The incoming request's latest statement. In PostgreSQL, the last message of a prepared statement carries no statement. */
   #latestExchange: Exchange | undefined;
   readonly #pending: Pending[] = [];
   /** Those of the request that is not complete yet. */

@@ -2,7 +2,7 @@
 import { oneLine } from '../../wire/index.ts';
 import { isSign, isWord, statementInWords, type Token } from './text.ts';
 
-/** Enough for `count(*)`. */
+/** The longest column list that an excerpt keeps, in characters. Enough for `count(*)`. */
 const SHORT_COLUMNS = 20;
 
 const sign = (value: string, afterSpace: boolean): Token => ({ kind: 'sign', value, shown: value, afterSpace });

@@ -77,7 +77,7 @@ function harmOfResults(objection: Objection): string {
   return `${succeed}, but ${place} is as if ${serial.length === 0 ? 'none' : `only ${serial.length}`} had`;
 }
 
-/** The error that only the overlap has. Developers know it from their logs, so it comes before the data that it leaves. */
+/** Describes an error that the serial run lacks. Developers know the error from their logs, so it is named before the wrong data. */
 function errorOfOverlap(objection: Objection): string | null {
   const { trial, order } = objection;
   if (lockFailureIn(trial) !== undefined) return harmOfFailure(objection, { kind: 'a locked database' });

@@ -34,7 +34,7 @@ const ROUTES = {
     await db.query("UPDATE cards SET ${NOTES.map((name) => `${name} = NULL`).join(', ')}, balance = $1 WHERE id = 1", [balance - 10]);`,
 };
 
-it('wrong amounts and passed limits come first, and races on an empty table and server errors for the loser last', async () => {
+it('wrong amounts and exceeded limits are listed first, and minor findings last', async () => {
   writeFileSync(new URL('schema.sql', folder), SCHEMA);
   const handler = Object.entries(ROUTES).map(([name, code]) => `if (request.url.startsWith('/v1/${name}')) { ${code} }`);
   const operationOf = (name: string) => (context: OperationContext) => fetch(`${context.url}/v1/${name}?token=abc`, { method: 'POST' });
