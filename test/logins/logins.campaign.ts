@@ -110,7 +110,7 @@ const event = { payment: (await get('/__lightcone/calls'))[0].answer.id };
 await post('/webhook', event, { 'x-signature': sign(process.env.WEBHOOK_SECRET, JSON.stringify(event)) });
 await post('/reserve', { otp: sign(secret, '').slice(0, 6) }, { authorization: 'Bearer ' + token });`,
     );
-    expect(out).toMatch(/mail to ida@example.com: Welcome.*http:\S+\/confirm\?token=\S+ \(the mail has /s);
+    expect(out).toMatch(/mail to ida@example.com: Welcome.*http:\S+\/confirm\?token=\S+ \(original host: /s);
     await expectRace(folder);
   });
 });

@@ -20,12 +20,13 @@ export class AnnouncedFindings {
     return [`${start}${cutTo(oneLine(headlineOf(finding)), Math.max(SHORTEST_HARM, width - start.length - 1))})`];
   }
 
-  /** One line for each announced finding that the outcome no longer has. */
+  /** Returns one line for each announced finding that is missing from the final outcome, with the reason. */
   withdrawnFrom({ findings, accepted, unconfirmed }: SearchOutcome<DescribedFinding>): readonly string[] {
     const remaining = new Set([...findings, ...unconfirmed.map(({ finding }) => finding)].map(causeKeyOf));
     const fateOf = ({ name, aliases = [], isUnconfirmed }: DescribedFinding): string => {
-      if (accepted.some((each) => [name, ...aliases].includes(each.name))) return 'is accepted after all, under a name that it got later';
-      return isUnconfirmed ? 'was not confirmed, so it is no finding' : 'has the same cause as another finding';
+      if (accepted.some((each) => [name, ...aliases].includes(each.name)))
+        return 'is accepted after all: `accept` has another name of its cause';
+      return isUnconfirmed ? 'was not confirmed, so it is not reported' : 'has the same cause as another finding';
     };
     return [...this.#byCause].flatMap(([key, finding]) => (remaining.has(key) ? [] : `${finding.name} ${fateOf(finding)}`));
   }

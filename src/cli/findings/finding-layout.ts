@@ -29,12 +29,12 @@ export interface Layout {
 /** The run of a finding within `most` lines, which is infinite with `--verbose`. */
 export type RunLines = (most: number) => readonly string[];
 
-/** The logs of CI and editors are wider than the 80 columns of other output. */
+/** The report's width outside a terminal. CI logs and editors fit more than the 80 columns that other output uses. */
 const WIDTH_IN_FILES = 120;
 const HARM_LINES = 4;
 const DETAIL_LINES = 4;
 const RUN_LINES = 12;
-/** A failing seed without a list of findings may fill a screen. */
+/** The line budget for a failing seed that is reported alone, without a list of findings. */
 const SCREEN_LINES = 35;
 const PATH = /(?<=\s)\S+\.\w+(?=:\d)/g;
 const INDENT = '  ';
@@ -51,13 +51,13 @@ const spaced = (lines: readonly string[]): readonly string[] => (lines.length ==
 
 const indented = (lines: readonly string[]): readonly string[] => lines.map((line) => `${INDENT}${line}`.trimEnd());
 
-/** For a failure whose verdict has been printed in `usedLines` lines. */
+/** Lays out a failure's run, shortened to fit the screen below the `usedLines` lines of its verdict. */
 export function runSection(run: RunLines, { isVerbose }: Layout, usedLines: number): readonly string[] {
   if (isVerbose) return spaced(run(Number.POSITIVE_INFINITY));
   return [...spaced(run(Math.max(RUN_LINES, SCREEN_LINES - usedLines))), 'The whole run: add --verbose, or --html FILE.'];
 }
 
-/** The only line of a minor finding. It is not wrapped. */
+/** Formats a minor finding as a single unwrapped line. */
 export function minorLine(finding: DescribedFinding, position: string): string {
   const place = placesOfCause(finding).at(-1);
   return `FINDING ${position}  ${finding.name}  ${minorReasonOf(finding)}. ${describeHarm(finding)}${place ? `, at ${place}` : ''}`;
@@ -83,7 +83,7 @@ function shortLines(finding: DescribedFinding, run: RunLines, { width, isCompact
   const filled = needsRun ? details.filter((detail) => detail.trim() !== '' && fault?.includes(detail) !== true) : [];
   const text = [
     ...paragraph(harm, HARM_LINES),
-    ...(otherHarm === undefined ? [] : paragraph(`The same cause also gives: ${otherHarm}`, 2)),
+    ...(otherHarm === undefined ? [] : paragraph(`The same race also causes: ${otherHarm}`, 2)),
     ...(fault === undefined ? [] : paragraph(fault, 2)),
     ...firstLines(
       filled.flatMap((detail) => paragraph(detail, DETAIL_LINES)),
@@ -92,7 +92,7 @@ function shortLines(finding: DescribedFinding, run: RunLines, { width, isCompact
     ),
   ];
   return [
-    // One word, such as a body of JSON, may be longer than a screen.
+    // Wrapping cannot break a long word, such as a JSON body, so overlong lines are cut.
     ...text.map((line) => cutTo(line, 2 * width)),
     ...(hasPlainCause(finding) ? [] : causeSentence(finding, width)),
     ...stepLines(finding, width, isCompact),

@@ -16,7 +16,7 @@ import { findingLines, type Layout, minorLine, runSection, terminalLayout } from
 import type { Report, ReportedFinding, Summary } from './report.ts';
 
 const INDENT = '  ';
-/** With more findings, only the first shows the statement below each line of code, and the items to review are only counted. */
+/** Above this many findings, only the first shows the statement below each line of code, and review items are only counted. */
 const MOST_WITH_STATEMENTS = 2;
 const BELOW_VERDICT = '        ';
 
@@ -54,7 +54,7 @@ export function findingText(io: Io, report: Report, reported: ReportedFinding, p
   const body = isSingle ? runSection(run, layout, singleVerdictLines) : findingLines(finding, position, run, layout);
   const commands = [
     ...(layout.isVerbose && repeats !== undefined ? [`Seen in ${repeats.seen} of ${counted(repeats.tried, 'run')}.`] : []),
-    // The name of a finding with an `exactName` would also accept another finding.
+    // Always show the `accept` line if there is an `exactName`: accepting the title's name would also accept another finding.
     ...(hasOperations && (layout.isVerbose || isSingle || finding.exactName !== undefined) ? [howToAccept(finding)] : []),
     seed === null ? `Check your fix: ${rerun}` : `Seed ${seed}; again: ${rerun}`,
     ...furtherCommands.map(({ label, text }) => `${label}: ${text}`),

@@ -77,7 +77,9 @@ export function saveRecording(job: Pick<RecordJob, 'target' | 'readPrivateValues
   const hidden = hideEnvValues(added, values);
   // `check` runs the saved command.
   if (added.tests !== undefined && fillEnvValues(hidden, (name) => [values.get(name) ?? []].flat()).tests?.command !== added.tests.command)
-    throw usageError('the command of --run contains a secret, so it cannot be saved: put it into a script of package.json, and name that');
+    throw usageError(
+      'the command of --run contains a secret, so it cannot be saved: move it to a package.json script, and pass that script to --run',
+    );
   // Earlier requests have to keep working, so nothing is removed from them.
   const hideOthers = (others: Recording): Recording => insertPlaceholders(others, values);
   return isFinal ? job.target.saveOrRescue(hidden, hideOthers) : job.target.save(hidden, hideOthers);

@@ -31,7 +31,7 @@ it("a link in a mail is printed once, with the recorder's address", () => {
   const links = ['https://shop.example/confirm?t=1', 'https://shop.example/confirm?t=1', 'http://localhost:3000/help'];
   log.printMail({ to: ['ida@example.com'], subject: 'Welcome', text: 'Hello', links });
   expect(lines.slice(2)).toEqual([
-    '      http://localhost:3000/confirm?t=1 (the mail has https://shop.example)',
+    '      http://localhost:3000/confirm?t=1 (original host: https://shop.example)',
     '      http://localhost:3000/help',
   ]);
 });

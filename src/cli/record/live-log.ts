@@ -100,7 +100,7 @@ export class LiveLog {
     );
     for (const link of [...new Set(links)].slice(0, MOST_LINKS)) {
       const [origin = this.url] = ORIGIN.exec(link) ?? [];
-      this.#print(`      ${link.replace(ORIGIN, this.url)}${origin === this.url ? '' : ` (the mail has ${origin})`}`);
+      this.#print(`      ${link.replace(ORIGIN, this.url)}${origin === this.url ? '' : ` (original host: ${origin})`}`);
     }
   }
 }

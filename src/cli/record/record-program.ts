@@ -90,7 +90,7 @@ async function createJob(file: string, args: Arguments, io: Io): Promise<RecordJ
   if (program.isCopy && !isInPrivateFolder(path))
     refuseDefinition(
       file,
-      `a recording on a \`copy\` contains your login and your data: let \`recording\` name a file in ${PRIVATE_FOLDER}, which git ignores`,
+      `a recording on a \`copy\` contains your login and your data: set \`recording\` to a file in ${PRIVATE_FOLDER}, which git ignores`,
     );
   if (path.startsWith(resolve(PRIVATE_FOLDER))) createPrivateFolder();
   const target = openTarget(path, takenNames, args);

@@ -6,7 +6,7 @@ const INDENT = '  ';
 const BELOW_STEP = '       ';
 /** A line of code keeps this many characters, even after a long path. */
 const SHORTEST_CODE = 48;
-/** Three steps show these kinds of cause without a further sentence. */
+/** For these kinds of cause, the three steps need no explanatory sentence. */
 const PLAIN_KINDS = ['lost update', 'check-then-act', 'check-then-insert'];
 
 const placeOf = ({ source }: BlamedStatement): string | null => source && `${source.file}:${source.line}`;
@@ -16,7 +16,7 @@ export const placesOfCause = ({ cause }: DescribedFinding): readonly string[] =>
   ...new Set((cause?.statements ?? []).flatMap((statement) => (statement.role === 'rival' ? [] : (placeOf(statement) ?? [])))),
 ];
 
-/** The other sentences name the operation, so its name follows the route unless the path has it. */
+/** Appends the operation's name to the route, unless the path contains it. The rest of the report refers to that name. */
 function describeRequest({ operation, route }: FindingRequest): string {
   if (route === null) return operation;
   return route.toLowerCase().split('/').includes(operation.toLowerCase()) ? route : `${route} (${operation})`;
@@ -33,7 +33,7 @@ export function describeRequests({ requests = [] }: DescribedFinding): string | 
 /** The requests and their harm. */
 export const describeHarm = (finding: DescribedFinding): string => [describeRequests(finding) ?? [], headlineOf(finding)].flat().join(': ');
 
-/** Who has sent the statement: `first request` and `second request` for one operation, or else the operation. */
+/** Names the statement's sender: `first request` or `second request` if an operation races with itself, or else the operation. */
 export function describeSender({ requests = [], cause }: DescribedFinding, { operation, role, isBackground }: BlamedStatement): string {
   const own = requests.filter((request) => request.operation === operation);
   const comesFirst = (role === 'rival') === (cause?.statements[0]?.role === 'rival');

@@ -24,7 +24,7 @@ function withSingleLines<Found extends DescribedFinding>(finding: Found): Found 
   return cleaned === texts ? finding : { ...finding, ...cleaned };
 }
 
-/** A broken rollout comes first, and rows of a log come just before the minor findings. */
+/** Upgrade findings rank first. Findings that damage only a log table rank just before the minor findings. */
 function rankOf({ kind, impact = 'other', isOnlyInLog }: DescribedFinding): number {
   if (kind === 'upgrade') return -1;
   return Math.max(impacts.indexOf(impact), isOnlyInLog ? impacts.indexOf('other') + 0.5 : 0);
@@ -125,7 +125,7 @@ export class FindingList<Listed extends DescribedFinding & { readonly origin?: '
     return this.#findings.size === 0;
   }
 
-  /** The finding of `only` first, then the worst. Equal findings stay in the order in which they were found. */
+  /** Sorts the finding that `only` names first, then by impact. Ties stay in the order in which they were found. */
   get sorted(): readonly Listed[] {
     return [...this.#findings.values()].sort(
       (a, b) =>

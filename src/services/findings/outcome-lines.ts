@@ -6,7 +6,7 @@ import { describeComparison } from './coverage-lines.ts';
 import type { RolloutCoverage, SearchOutcome } from './outcome.ts';
 import { placeLines } from './place-lines.ts';
 
-/** How many places that were not reached are named for each reason. The page has its own table of all places. */
+/** How many unreached places are listed per reason. The HTML page lists none here, because it has a table of all places. */
 const MOST_PLACES = { page: 0, least: 1, usual: 5, all: Number.POSITIVE_INFINITY };
 
 export type Detail = keyof typeof MOST_PLACES;

@@ -36,7 +36,7 @@ function countPlaces(places: readonly Place[] = []): readonly string[] {
   return places.length === 0 ? [] : [`${plural(places.length, 'place')} where another request can come in between: ${states.join(', ')}`];
 }
 
-/** The summary line, then the places grouped by state and reason. If `most` is finite, only that many places that were not reached. */
+/** The summary line, then the places grouped by state and reason. A finite `most` lists only unreached places, that many per reason. */
 export function placeLines(places: readonly Place[] = [], most: number): readonly string[] {
   if (most === 0) return countPlaces(places);
   const listsAll = !Number.isFinite(most);

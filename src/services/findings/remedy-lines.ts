@@ -11,7 +11,7 @@ export const sortRemedies = (remedies: readonly Remedy[]): readonly Remedy[] =>
 export const wholeAdviceOf = ({ advice, inFramework, followUp }: Remedy): string =>
   [advice, inFramework, followUp].filter(Boolean).join(' ');
 
-/** The advice, and then the statements that it does not quote or replace by a setting. Statements are never wrapped. */
+/** Returns the advice, then its SQL, unwrapped. Omits SQL that the advice quotes or that a framework setting replaces. */
 function adviceLines(remedy: Remedy, width: number, indent: string): readonly string[] {
   const { status, advice, inFramework = '' } = remedy;
   const code = remedy.code.filter((line) => !advice.includes(line) && !(/ISOLATION LEVEL/.test(line) && /isolation/i.test(inFramework)));
@@ -20,7 +20,7 @@ function adviceLines(remedy: Remedy, width: number, indent: string): readonly st
   return [...lines, ...code.map((line) => `${indent}    ${line}`)];
 }
 
-/** Those that work come first. One that is still `pending` counts as not tried. */
+/** Working remedies come first. A `pending` remedy is shown as not tried. */
 export function remedyLines(remedies: readonly Remedy[], width: number, indent = ''): readonly string[] {
   const inner = `${indent}  `;
   const paragraph = (text: string): readonly string[] => (text === '' ? [] : wrap(inner, text, inner, width));

@@ -65,7 +65,7 @@ describe('a finding that is not confirmed', () => {
     const line = 'found race:pay+pay:orders (not confirmed yet: Two payments of one order both succeed.)';
     expect(report({}, '', { early: [waiting, waiting] }).earlyOut.trim()).toBe(line);
     expect(report({}, '', { early: [waiting, RACE] }).earlyOut.trim()).toBe(line);
-    expect(report({}, '', { early: [waiting] }).out).toContain('race:pay+pay:orders was not confirmed, so it is no finding');
+    expect(report({}, '', { early: [waiting] }).out).toContain('race:pay+pay:orders was not confirmed, so it is not reported');
   });
 
   it('gives UNKNOWN, with its cause and its command in every output', () => {

@@ -33,12 +33,15 @@ function isErrorOfLoser({ trial, order }: Objection, failure: CallFailure): bool
 }
 
 /** Whether the request fills a table that it found empty, and no request deletes from that table. Such a race can happen only once. */
-function needsEmptyTable({ profiles }: Survey, { cycle, objection }: Conflict): boolean {
+function needsEmptyTable({ profiles }: Survey, { cycle, objection }: Conflict, difference: Difference): boolean {
   if (cycle === undefined || cycle.closing.data !== cycle.opening.data || cycle.closing.to.access.action !== 'insert') return false;
   const { step, access } = cycle.opening.from;
-  if (hasKeys(step.peer) || outlineOfStep(step).conditions?.length !== 0) return false;
-  // Two reads do not count: a count that refuses the second request may enforce a limit, and a maximum may give the next number.
-  const isEmpty = step.isEmpty ? outlineOfStep(step).greatestOf === null : step.countsZero === true && !hasExtraSuccess(objection);
+  const { conditions, greatestOf, isExistenceCheck } = outlineOfStep(step);
+  if (hasKeys(step.peer) || conditions?.length !== 0) return false;
+  // Counting rows may enforce a limit or give the next number, and both also race once the table has rows.
+  const hasWrongNumber = discrepanciesOf(difference).some(({ fields }) => fields.some(({ actual }) => /\d/.test(String(actual))));
+  const testsEmptiness = isExistenceCheck || !(hasExtraSuccess(objection) || hasWrongNumber);
+  const isEmpty = (step.isEmpty || step.countsZero === true) && greatestOf === null && testsEmptiness;
   const accesses = [...profiles.values()].flatMap(({ paths }) => paths.flat()).flatMap((each) => each.accesses);
   return isEmpty && !accesses.some(({ name, action }) => name === access.name && action === 'delete');
 }
@@ -49,7 +52,7 @@ export function impactOf(survey: Survey, conflict: Conflict): Impact {
   if (objection.kind === 'answer') return 'other';
   const damaged = [...objection.difference.extra, ...objection.difference.missing];
   if (damaged.some(({ fact }) => fact.kind === 'called') || hasWrongAmount(objection.difference)) return 'amount';
-  if (needsEmptyTable(survey, conflict)) return 'empty-table';
+  if (needsEmptyTable(survey, conflict, objection.difference)) return 'empty-table';
   if (hasExtraSuccess(objection) && conflict.cycle?.opening.from.step.aggregate !== undefined) return 'amount';
   const ambient = survey.starts.recorded?.ambientEffects ?? [];
   const isSideData = ({ fact }: Line): boolean => fact.expires || LOG.test(fact.place) || ambient.some(({ place }) => place === fact.place);

@@ -11,7 +11,7 @@ import { lockRemedies } from './lock-remedies.ts';
 import { checkConstraint, uniqueIndex } from './schema-remedies.ts';
 import { suggestionFor } from './suggestions.ts';
 
-/** `isHarmful`: the remedy has broken something, and has not only left the race. */
+/** `isHarmful`: the remedy broke something, as opposed to merely not fixing the race. */
 export type TrialResult = Pick<Remedy, 'status' | 'result' | 'followUp'> & { readonly isHarmful?: boolean };
 type Tried = TrialResult & { readonly candidate: Candidate };
 
@@ -39,13 +39,13 @@ function asUpsertRace(diagnosis: Diagnosis): Diagnosis | undefined {
     .find((each) => uniqueIndex(each) !== null);
 }
 
-/** Equal for remedies that a reader would take for the same: they lock the same read, or add the same statement at the same place. */
+/** A key that is equal for equivalent remedies: they lock the same read, or add the same statement at the same place. */
 const identityOf = ({ candidate: { kind, patch, code } }: Tried): string =>
   patch.kind !== 'statements' || kind === 'advisory-lock' ? code.join() : (patch.lockedReads[0] ?? `${kind} ${patch.sections[0]?.first}`);
 
 /**
  * A report must not both recommend a remedy and warn against it. Harm in the trial of any finding makes the remedy fail for all findings.
- * A remedy that only leaves this race, and works for another finding, is not listed here.
+ * A harmless remedy that does not fix this race, but fixes another finding, is omitted for this finding.
  */
 function reconcile(tried: Tried, all: readonly Tried[]): readonly Tried[] {
   const twins = all.filter((each) => identityOf(each) === identityOf(tried));
@@ -54,7 +54,7 @@ function reconcile(tried: Tried, all: readonly Tried[]): readonly Tried[] {
   return tried.status === 'fails' && harmful === undefined && twins.some(({ status }) => status === 'works') ? [] : [tried];
 }
 
-/** Names the file only once if all places of the text are in that file. */
+/** If all source locations in the text are in one file, names the file once and then writes "line N". */
 function withoutRepeatedFile(text: string): string {
   const [file, ...others] = new Set(text.match(/(?<=\s)\S+\.\w+:(?=\d)/g));
   return file && others.length === 0 ? text.replaceAll(file, (_, at) => (at > text.indexOf(file) ? 'line ' : file)) : text;

@@ -91,13 +91,13 @@ function extentOf(span: Span): string {
   return (from === to ? `around ${start}` : range) + (from.line ? '' : ` in ${operation}`);
 }
 
-/** Empty if each span has its transaction already. */
+/** Says where to add transactions. Empty if every span is already in a transaction. */
 function transactionAdvice(spans: readonly Span[]): string {
   const lacking = spans.filter(lacksTransaction);
   const [first, second] = new Set(lacking.map(extentOf));
   const isNested = lacking.some((span) => sectionOf(span, [], []).hasInnerCommit);
   const isExtended = lacking.some(({ from }) => from.isInTransaction);
-  const nesting = isExtended ? ', with no commit or rollback in between' : isNested ? ', with savepoints for those within it' : '';
+  const nesting = isExtended ? ', with no commit or rollback in between' : isNested ? ', with savepoints for nested transactions' : '';
   return first === undefined ? '' : `Use one transaction ${first}${second ? `, and likewise ${second}` : ''}${nesting}.`;
 }
 
@@ -199,7 +199,7 @@ function advisoryLock(locks: ServerLocks, spans: readonly Span[], { subjects }: 
   const { take, session } = locks.advisoryLock(name);
   if (session !== undefined) {
     const starts = spans.map(fromStartOfTransaction);
-    const ending = `Go on only if ${session.success}, and release it after any commit or error.`;
+    const ending = `Continue only if ${session.success}, and release it after any commit or error.`;
     const advice = `Keep a named lock on one connection ${listOf(starts.map(extentOf))}. ${ending}`;
     const sections = starts.map((span) => sectionOf(span, [take], [session.release]));
     return candidateOf(locks, { kind, advice, code: [take, session.release] }, sections);

@@ -93,7 +93,7 @@ function atomicUpdate(terms: Terms): Suggestion {
   return isAtomicUpdate(harmful) ? ['conditional-update', advice] : ['conditional-update', advice, 'compute'];
 }
 
-/** Null unless the blamed write itself has got a duplicate key. */
+/** Returns null unless the blamed write itself failed with a duplicate key. */
 function duplicateKey({ objection: { trial, order }, earlier, later, first, harmful }: Terms): Suggestion | null {
   const usesIn = ({ outcome }: typeof trial) => outcome.steps.filter((step) => harmful && isSameStatement(harmful, step));
   const failed = usesIn(trial).find(({ collision }) => collision === 'a duplicate key');
@@ -104,13 +104,13 @@ function duplicateKey({ objection: { trial, order }, earlier, later, first, harm
   // An upsert would drop a row if the serial run, too, inserts a row for each request.
   const needsBothRows = usesIn(order).filter(({ hasChangedNothing }) => !hasChangedNothing).length >= usesIn(trial).length;
   if (outlineOfStep(failed).isUpsert || needsBothRows) return ['upsert', retry];
-  const onward = `do what follows when ${first === harmful ? 'the row exists' : `${earlier} finds the row`}`;
+  const onward = `take the same branch as when ${first === harmful ? 'the row exists' : `${earlier} finds the row`}`;
   const caught = `The code catches the duplicate key of ${later}, but its transaction has failed by then.`;
   if (aborts && trial.outcome.steps.some(({ errorCode }) => errorCode === abortedTransactionCode))
     return ['upsert', `${caught} Use ${words.upsert}, or a savepoint.`, 'upsert'];
   if (!aborts && trial.outcome.answers.every(({ status }) => status !== null && status < 500))
     return ['upsert', `The code already handles the duplicate key of ${later}. After that error, ${onward}.`];
-  return ['upsert', `Use ${words.upsert} for ${later}. If the row was there already, ${onward}.`, 'upsert'];
+  return ['upsert', `Use ${words.upsert} for ${later}. If the row already exists, ${onward}.`, 'upsert'];
 }
 
 function guardedInsert({ earlier, later, first, harmful }: Terms): Suggestion {

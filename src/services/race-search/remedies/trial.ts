@@ -58,7 +58,7 @@ const NO_REPLAY = 'the requests no longer work as in the search even without it,
 class Ending extends Error {
   readonly result: TrialResult;
 
-  /** `insufficient`: the remedy leaves this race, but has done no harm. */
+  /** `insufficient`: the remedy does not fix this race, but does no harm. */
   constructor(status: 'fails' | 'insufficient' | 'not-tried', clause: string) {
     super(clause);
     const result = `${clause.charAt(0).toUpperCase()}${clause.slice(1)}.`;
@@ -243,7 +243,7 @@ export class RemedyTrial {
   *#runSerially(experiment: Experiment, tables?: readonly string[]): Work<Trial> {
     const trial = yield* this.#survey.runUnlessKnown(experiment);
     const { obstacle = null } = trial.outcome.patchReport ?? {};
-    // An isolation level comes too late if an ORM has read its schema in the transaction. The fixed code would set the level earlier.
+    // SET TRANSACTION is refused after an ORM's schema query. That does not fail the remedy: real code would set the level earlier.
     const isRefused = this.#patch?.kind === 'migration' || /^the database has refused (?!SET TRANSACTION)/.test(obstacle ?? '');
     if (obstacle !== null) throw new Ending(isRefused ? 'fails' : 'not-tried', obstacle);
     const [error] = this.#newErrorsIn({

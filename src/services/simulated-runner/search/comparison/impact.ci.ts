@@ -17,6 +17,7 @@ const SCHEMA = `
   CREATE TABLE staff (is_admin bool);
   CREATE TABLE sites (name text);
   CREATE TABLE tags (name text);
+  CREATE TABLE bills (number text);
   CREATE TABLE seats (taken bool);
   CREATE TABLE cards (id int PRIMARY KEY, balance int, ${NOTES.map((name) => `${name} text`)});
   INSERT INTO cards (id, balance) VALUES (1, 100)`;
@@ -29,6 +30,7 @@ const ROUTES = {
   hire: `await db.query('INSERT INTO staff VALUES ($1)', [(await first('SELECT count(*) FROM staff')).count === '0']);`,
   install: `if (!(await first('SELECT name FROM sites LIMIT 1'))) await db.query("INSERT INTO sites VALUES ('main')");`,
   tag: `if (!(await first("SELECT 1 FROM tags WHERE name = 'new'"))) await db.query("INSERT INTO tags VALUES ('new')");`,
+  bill: `await db.query('INSERT INTO bills VALUES ($1)', ['B-' + (await first('SELECT count(*) FROM bills')).count]);`,
   book: `if ((await first('SELECT count(*) FROM seats')).count >= 1) ${REFUSE} await db.query('INSERT INTO seats VALUES (true)');`,
   pay: `const { balance } = await first('SELECT balance FROM cards WHERE id = 1');
     await db.query("UPDATE cards SET ${NOTES.map((name) => `${name} = NULL`).join(', ')}, balance = $1 WHERE id = 1", [balance - 10]);`,
@@ -45,9 +47,9 @@ it('wrong amounts and exceeded limits are listed first, and minor findings last'
   await compareWithSerialRuns(program, { nodes: 1, faults: [], keepGoing: true, quick: true, onFinding: list.add.bind(list) });
 
   const ranked = list.sorted.map((finding) => `${Object(finding).impact} ${Object(finding).requests[0].route}`);
-  expect([ranked.slice(0, 2).sort(), ranked[2], ranked.slice(3, 5).sort(), ...ranked.slice(5)]).toEqual([
+  expect([ranked.slice(0, 2).sort(), ranked.slice(2, 4).sort(), ranked.slice(4, 6).sort(), ...ranked.slice(6)]).toEqual([
     ['amount POST /v1/book', 'amount POST /v1/pay'],
-    'data POST /v1/tag',
+    ['data POST /v1/bill', 'data POST /v1/tag'],
     ['empty-table POST /v1/hire', 'empty-table POST /v1/install'],
     'server-error POST /v1/signup',
   ]);
