@@ -89,7 +89,7 @@ describe.skipIf(whyNoFence() !== null).each(SERVICES)('$framework on $store (nee
       const remedy = remedies.find((each) => each.kind === kind);
       expect(remedy, JSON.stringify(remedies)).toMatchObject({ status, inFramework: expect.stringContaining(`In ${framework}, `) });
       expect(remedy?.inFramework).toContain(calls[fix]);
-      if (fix === 'isolation') expect(remedy?.followUp).toBe('Retry the whole transaction after error 40001.');
+      if (fix === 'isolation') expect(remedy?.followUp).toBe('Retry the whole transaction after a serialization failure (error 40001).');
       const fixed = await check(project, service, operation, fix, '--only', finding.name);
       expect(fixed.code, fixed.output).toBe(0);
     }

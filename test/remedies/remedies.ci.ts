@@ -108,7 +108,7 @@ describe.skipIf(whyNoFence() !== null)('on real processes', { timeout: 600_000 }
   });
 
   it.each([
-    [1, 'Retry the whole transaction after error 40001.'],
+    [1, 'Retry the whole transaction after a serialization failure (error 40001).'],
     [5, undefined],
   ])('a serializable transaction is asked for a retry only if it has none (%i attempts)', async (attempts, followUp) => {
     const handler = `for (let attempt = 1; ; attempt++) {

@@ -79,6 +79,9 @@ function shortLines(finding: DescribedFinding, run: RunLines, { width, isCompact
   const paragraph = (text: string, most: number): readonly string[] => firstLines(wrap(INDENT, text, INDENT, width), most, width);
   const requests = describeRequests(finding);
   const harm = hasPlainCause(finding) && requests ? `${requests} (${cause?.kind}): ${headlineOf(finding)}` : describeHarm(finding);
+  // If a constraint already protects the data, handling its error is a smaller change than a lock.
+  const handling = remedies.filter(({ kind }) => kind === 'upsert' && finding.impact === 'server-error');
+  const shown = (handling.length > 0 ? handling : remedies).map((each) => ({ ...each, advice: withShortPaths(each.advice, finding) }));
   const needsRun = (cause?.statements.length ?? 0) === 0;
   const filled = needsRun ? details.filter((detail) => detail.trim() !== '' && fault?.includes(detail) !== true) : [];
   const text = [
@@ -97,11 +100,7 @@ function shortLines(finding: DescribedFinding, run: RunLines, { width, isCompact
     ...(hasPlainCause(finding) ? [] : causeSentence(finding, width)),
     ...stepLines(finding, width, isCompact),
     ...(needsRun ? indented(run(RUN_LINES)) : []),
-    ...bestRemedyLines(
-      remedies.map((remedy) => ({ ...remedy, advice: withShortPaths(remedy.advice, finding) })),
-      width,
-      INDENT,
-    ),
+    ...bestRemedyLines(shown, width, INDENT),
   ];
 }
 

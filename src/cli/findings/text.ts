@@ -1,5 +1,6 @@
 /** A report as text for the terminal. */
 
+import { basename } from 'node:path';
 import {
   type Detail,
   describeReviewItem,
@@ -78,10 +79,11 @@ function showFindings(io: Io, report: Report, layout: Layout): void {
 }
 
 /** After a violation, what was not tested matters less than after a pass. Only `--verbose` lists it. */
-function showVerdict(io: Io, { judged, findings, announced, scope, result, engines, hasOperations }: Report, { isVerbose }: Layout): void {
+function showVerdict(io: Io, report: Report, { isVerbose }: Layout): void {
+  const { file, judged, findings, announced, scope, result, engines, hasOperations } = report;
   const { notTested = [] } = result;
   const listsReview = isVerbose || findings.length <= MOST_WITH_STATEMENTS || judged.review?.length === 0;
-  io.out(`\nVIOLATION  ${counted(findings.length, 'finding')} in ${scope}${reviewCount(judged.review)}`);
+  io.out(`\nVIOLATION  ${counted(findings.length, 'finding')} after testing ${scope}${reviewCount(judged.review)}`);
   for (const line of announced.withdrawnFrom(judged)) io.out(wrapped(line, INDENT, io.width));
   showOutcome(io, judged, INDENT, isVerbose ? 'all' : 'least');
   if (isVerbose) showEngines(io, engines, INDENT);
@@ -89,8 +91,8 @@ function showVerdict(io: Io, { judged, findings, announced, scope, result, engin
   else {
     const limits = (listsReview ? '' : ', the items to review') + (notTested.length === 0 ? '' : ', what was not tested');
     io.out(wrapped(`--verbose and --html FILE show the whole run${limits} and all remedies.`, INDENT, io.width));
-    const [only] = findings.length === 1 ? findings : [];
-    if (hasOperations) io.out(INDENT + (only ? howToAccept(only.finding) : `If a finding is intended: ${acceptLine('ITS NAME')}`));
+    const name = findings.length === 1 ? exactNameOf((findings[0] as ReportedFinding).finding) : 'NAME';
+    if (hasOperations) io.out(`${INDENT}If a finding is intended, add to ${basename(file)}: ${acceptLine(name)}`);
   }
   if (listsReview) showReview(io, judged.review);
 }

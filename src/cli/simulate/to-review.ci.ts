@@ -19,7 +19,7 @@ const SECRET = 'Zq7kW9xLm2RtVb4Hn6Jc8Pd';
 const NAME = 'race:add+add:notes:second';
 const ITEM = { name: NAME, summary: `a row <b>\u001b${SECRET}`, excuse: 'log', reason: 'it looks like a log' };
 const LINE = `${NAME}: a row <b> [redacted] (may be harmless: it looks like a log)`;
-const SECTION = `To review:\n  ${LINE}\nTo settle one, add its name to \`accept\` or its data to \`ignore\`; `;
+const SECTION = `To review:\n  ${LINE}\nTo silence an item, add its name to \`accept\` in the definition, or its table to \`ignore\`; `;
 
 const { get: realResult } = Object.getOwnPropertyDescriptor(Comparison.prototype, 'result') as PropertyDescriptor;
 vi.spyOn(Comparison.prototype, 'result', 'get').mockImplementation(function (this: Comparison) {

@@ -29,7 +29,7 @@ export const describeReviewItem = (item: ReviewItem): string =>
 
 /** `strictOption` is `--strict` for the command. */
 export const howToSettle = (strictOption: string): string =>
-  `To settle one, add its name to \`accept\` or its data to \`ignore\`; ${strictOption} makes them findings.`;
+  `To silence an item, add its name to \`accept\` in the definition, or its table to \`ignore\`; ${strictOption} makes them findings.`;
 
 /** The end of the line with the verdict. Empty if there is nothing to review. */
 export const reviewCount = (review: readonly ReviewItem[] = []): string => (review.length === 0 ? '' : `; ${review.length} to review`);

@@ -33,7 +33,7 @@ function countPlaces(places: readonly Place[] = []): readonly string[] {
     const count = places.filter(({ state }) => state === wanted).length;
     return count === 0 ? [] : `${count} ${words}`;
   });
-  return places.length === 0 ? [] : [`${plural(places.length, 'place')} where another request can come in between: ${states.join(', ')}`];
+  return places.length === 0 ? [] : [`${plural(places.length, 'place')} where a race is possible: ${states.join(', ')}`];
 }
 
 /** The summary line, then the places grouped by state and reason. A finite `most` lists only unreached places, that many per reason. */

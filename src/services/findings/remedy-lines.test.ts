@@ -7,7 +7,7 @@ const immediate: Remedy = {
   status: 'works',
   advice: 'Begin each transaction that writes with BEGIN IMMEDIATE.',
   inFramework: 'In GORM, add _txlock=immediate to the DSN.',
-  followUp: 'That needs a busy timeout.',
+  followUp: 'Set PRAGMA busy_timeout, so that other writers wait.',
   code: ['BEGIN IMMEDIATE'],
   result: 'Tried in 2 orders.',
 };
@@ -17,7 +17,7 @@ it("the best remedy has its framework's call and its follow-up, and does not rep
   const lines = bestRemedyLines([failed, immediate], 100);
   expect(lines).toEqual([
     'Remedy (tried, works): Begin each transaction that writes with BEGIN IMMEDIATE. In GORM, add',
-    '  _txlock=immediate to the DSN. That needs a busy timeout.',
+    '  _txlock=immediate to the DSN. Set PRAGMA busy_timeout, so that other writers wait.',
   ]);
   expect(remedyLines([immediate], 100)).toEqual([...lines, '  Tried in 2 orders.']);
 });

@@ -63,7 +63,7 @@ export interface PageReviewItem {
   readonly accept: string;
 }
 
-/** A place where another request can come in between. */
+/** A place where a race is possible. */
 export interface PagePlace {
   readonly state: 'race' | 'tried' | 'not-reached';
   readonly place: string;

@@ -22,7 +22,7 @@ function Lines({ id, title, lines }: { readonly id: string; readonly title: stri
 function Places({ places = [] }: Pick<FindingsPage, 'places'>) {
   if (places.length === 0) return null;
   return (
-    <Card id="places" title="Places where another request can come in between">
+    <Card id="places" title="Places where a race is possible">
       <ul class="entries">
         {places.map(({ state, place, statement, rivals, result }, index) => (
           <li key={index} data-state={state}>

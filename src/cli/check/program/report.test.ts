@@ -125,7 +125,7 @@ describe('the list of places', () => {
 
   it('is summarized in the terminal, with the reason and the first places that were not reached', () => {
     const out = words(report({ places }).out);
-    expect(out).toContain('9 places where another request can come in between: 1 with a race, 1 tried without a race, 7 not reached');
+    expect(out).toContain('9 places where a race is possible: 1 with a race, 1 tried without a race, 7 not reached');
     expect(out).toContain(
       'because it needs a second user. To reach it, record a second account - invite (POST /pay): the read at teams.py:0',
     );
@@ -202,7 +202,7 @@ describe('the report of a search on real processes', () => {
     expect(out).toMatch(
       /Check your fix: npx lightcone check program.mjs --database '?postgres:\/\/me:PASSWORD@localhost\/x'? --only '?race:pay\+pay:orders'? --nodes 3\n/,
     );
-    expect(out).toContain('VIOLATION  1 finding in 1 operation on real processes, in 2.0 s');
+    expect(out).toContain('VIOLATION  1 finding after testing 1 operation on real processes, in 2.0 s');
   });
 
   it('keeps secrets, control characters and line breaks of the services out of every output', () => {
@@ -359,6 +359,12 @@ describe('a finding with a cause and remedies', () => {
   it('is shown with its steps if it is minor but the only finding', () => {
     const { out, exit } = report({ findings: many(1, { impact: 'server-error' }) });
     expect([exit, out]).toEqual([1, expect.stringContaining('2. second request')]);
+  });
+
+  it('advises handling a duplicate key, and no lock, if only the response is wrong', () => {
+    const remedies = [index, { ...key, kind: 'upsert', advice: 'Use ON CONFLICT.' }];
+    expect(report({ findings: many(1, { impact: 'server-error', remedies }) }).out).toContain('Remedy (not tried): Use ON CONFLICT.');
+    expect(report({ findings: many(1, { remedies }) }).out).toContain('Remedy (tried, works): Add an index.');
   });
 
   it('names the routes of two operations, and shortens the paths of its remedy', () => {

@@ -27,14 +27,14 @@ function explain({ kind, party, other, first, harmful, subjects, objection }: Di
   const sentences: { readonly [each in RaceKind]: string } = {
     'lost update': `${operation} reads ${earlier}, and writes back a value that is stale because ${rival} has written in between.`,
     'check-then-act': `${operation} checks ${earlier}, and acts on the result although ${rival} has changed ${earlier} since.`,
-    'write skew': `${operation} and ${rival} change ${earlier === later ? `different rows of ${earlier}` : `${later} and ${earlier}`}, and the check of each misses the change of the other.`,
+    'write skew': `${operation} and ${rival} each check data that the other then changes (${earlier === later ? earlier : `${earlier}, ${later}`}), so both checks pass.`,
     'check-then-insert': `${operation} checks ${earlier}, and inserts although ${rival} has written there since.`,
     'duplicate number': `${operation} and ${rival} read the same rows of ${earlier}, and both take the same next number.`,
     'read in earlier request': `A request before ${operation} reads ${earlier}, and ${operation} relies on the result although ${rival} has written there since.`,
-    'stale total': `${operation} computes ${earlier === later ? "a row's value" : `what it writes to ${later}`} from ${earlier}, while ${rival} changes ${earlier}.`,
+    'stale total': `${operation} reads ${earlier} to decide what it writes to ${later}, while ${rival} changes ${earlier}.`,
     'read skew': `${operation} reads ${earlier} before the writes of ${rival}, and ${later} after them.`,
     'stale cache': `${operation} reads ${earlier}, and stores the result in ${later} after ${rival} has changed ${earlier}.`,
-    'separate writes': `The statements of ${operation} belong together, but ${rival} runs between them.`,
+    'separate writes': `${operation} is only half done when ${rival} runs.`,
     'writes out of order': `${operation} comes before ${rival} at ${earlier}, but after it at ${later}.`,
     deadlock: `${operation} and ${rival} each hold a lock for which the other waits.`,
     'locked database': first

@@ -96,7 +96,7 @@ it('a query with several statements gets FOR UPDATE only on a SELECT at its end'
 
 it('a lock on a statement that is sent twice names both uses', () => {
   expect(lockRemedies(race('lost update', sql(READ), sql(READ), sql(WRITE)))[0]?.advice).toMatch(
-    /^Lock the row that each use of the SELECT on t reads .* from the first use of the SELECT on t to /,
+    /^Lock the row that each execution of the SELECT on t reads .* from the first execution of the SELECT on t to /,
   );
 });
 
@@ -200,7 +200,10 @@ it('advice names a file once, and then only its lines', () => {
 
 it('an untried SERIALIZABLE remedy tells the user to retry the transaction', () => {
   const { remedies } = adviceOn(race('check-then-insert', sql('SELECT count(*) FROM t', true), sql(INSERT, true)));
-  expect(remedies[0]).toMatchObject({ kind: 'serializable', followUp: 'Retry the whole transaction after error 40001.' });
+  expect(remedies[0]).toMatchObject({
+    kind: 'serializable',
+    followUp: 'Retry the whole transaction after a serialization failure (error 40001).',
+  });
 });
 
 it('no snapshot is recommended for a transaction that already reads from a snapshot', () => {

@@ -124,9 +124,9 @@ export class Advice {
 
   #remedyOf({ candidate, status, result, followUp: seen }: Tried): Remedy {
     const { patch: _, caveat, means, followUp: usual, ...text } = candidate;
-    // The trial of an isolation level shows whether the service retries already.
-    const followUp = seen ?? (status === 'works' && text.kind === 'serializable' ? undefined : usual);
+    // Empty if the trial has shown that the service retries already.
+    const followUp = seen ?? usual;
     const outcome = { status, result: status === 'works' && caveat !== undefined ? `${result} ${caveat}` : result };
-    return { ...text, ...this.#textOf(text.advice, means), ...(followUp !== undefined && { followUp }), ...outcome };
+    return { ...text, ...this.#textOf(text.advice, means), ...(followUp && { followUp }), ...outcome };
   }
 }

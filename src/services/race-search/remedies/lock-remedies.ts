@@ -80,13 +80,13 @@ const lacksTransaction = ({ path, from, to }: Span): boolean => !inOneTransactio
 /** Says which use is meant if the same line sends the statement several times. */
 function mentionUse(use: string, { path }: Span, step: ServiceStep): string {
   const isRepeated = usesOf(path, step).some((each) => each !== step && mention(each) === mention(step));
-  return (isRepeated ? `${use} use of ` : '') + mentionIn(path, step);
+  return (isRepeated ? `${use} execution of ` : '') + mentionIn(path, step);
 }
 
 function extentOf(span: Span): string {
   const { operation, path, from, to } = span;
   const start = mentionIn(path, from);
-  if (from !== to && start === mentionIn(path, to)) return `around all uses of ${start} by one ${operation}`;
+  if (from !== to && start === mentionIn(path, to)) return `around all executions of ${start} by one ${operation}`;
   const range = `from ${mentionUse('the first', span, from)} to ${mentionUse('the last', span, to)}`;
   return (from === to ? `around ${start}` : range) + (from.line ? '' : ` in ${operation}`);
 }
@@ -180,7 +180,7 @@ function parentLock(locks: ServerLocks, spans: readonly Span[]): Candidate | nul
   return lockFirstReads(locks, 'parent-lock', widened, `${subjectOf(parent)} row`);
 }
 
-export const retryAfter = (error: string): string => `Retry the whole transaction after ${error}.`;
+export const retryAfter = (error: string): string => `Retry the whole transaction after a serialization failure (${error}).`;
 
 function serializable(locks: ServerLocks, spans: readonly Span[]): Candidate | null {
   if (!locks.serializable || spans.some(lacksTransaction)) return null;
@@ -200,7 +200,7 @@ function advisoryLock(locks: ServerLocks, spans: readonly Span[], { subjects }: 
   if (session !== undefined) {
     const starts = spans.map(fromStartOfTransaction);
     const ending = `Continue only if ${session.success}, and release it after any commit or error.`;
-    const advice = `Keep a named lock on one connection ${listOf(starts.map(extentOf))}. ${ending}`;
+    const advice = `Take this lock, and keep it on the same connection ${listOf(starts.map(extentOf))}. ${ending}`;
     const sections = starts.map((span) => sectionOf(span, [take], [session.release]));
     return candidateOf(locks, { kind, advice, code: [take, session.release] }, sections);
   }

@@ -93,7 +93,7 @@ export function uniqueIndex(diagnosis: Diagnosis): Candidate | null {
   const index = store.uniqueIndex?.({ read, place: row.place, key, partial, storedIn: (column) => columnOf(row.value, column) }) ?? null;
   const each = key.map(({ column }) => column.name).join(' and ');
   const noun = (partial.length === 0 ? '' : 'such ') + nounOfStore(read.peer);
-  const advice = `If ${row.place} may have only one ${noun} for each ${each}, add a unique index.`;
+  const advice = `If ${row.place} may have only one ${noun} for each ${each}, remove any duplicates and add a unique index.`;
   const hasText = key.some(({ column }) => !REFERENCE.test(column.name) && typeof columnOf(row.value, column) === 'string');
   const blanks = [...(hasText ? ['an empty text'] : []), ...(store.indexedBlanks ?? [])];
   const caveat = blanks.length === 0 ? undefined : `The index also allows ${blanks.join(' or ')} only once.`;

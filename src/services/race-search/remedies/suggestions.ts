@@ -74,7 +74,7 @@ function conditionalUpdate(terms: Terms): Suggestion {
   if (harmful.accesses.some(({ action }) => action === 'insert') || isConditional(harmful)) return sharedLock(terms);
   const { words, guardAppend } = remediesOf(harmful.peer);
   const [example = ''] = columnWritesOf(harmful).flatMap((write) => (hasDuplicate(terms, write.column) && guardAppend?.(write)) || []);
-  const advice = `Repeat the check that follows ${earlier} in the ${words.filter} of ${later}, and refuse if nothing was changed.`;
+  const advice = `Move the condition that is checked after ${earlier} into the ${words.filter} of ${later}, and refuse if nothing was changed.`;
   return ['conditional-update', `${advice}${claimFirst(terms)}${example && ` ${example}`}`, 'condition'];
 }
 
@@ -96,7 +96,10 @@ function atomicUpdate(terms: Terms): Suggestion {
 /** Returns null unless the blamed write itself failed with a duplicate key. */
 function duplicateKey({ objection: { trial, order }, earlier, later, first, harmful }: Terms): Suggestion | null {
   const usesIn = ({ outcome }: typeof trial) => outcome.steps.filter((step) => harmful && isSameStatement(harmful, step));
-  const failed = usesIn(trial).find(({ collision }) => collision === 'a duplicate key');
+  // SQLite's errors have no `collision`.
+  const failed = usesIn(trial).find(
+    ({ collision, errorCode }, i) => collision === 'a duplicate key' || (i > 0 && errorCode?.includes('CONSTRAINT')),
+  );
   if (failed === undefined) return null;
   const { words, abortedTransactionCode } = remediesOf(failed.peer);
   const aborts = abortedTransactionCode !== undefined && failed.isInTransaction;

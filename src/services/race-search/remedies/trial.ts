@@ -84,7 +84,8 @@ function lacksRetry(experiment: Experiment, outcome: Outcome): boolean | undefin
   const isRetried = (failure: ServiceStep): boolean => {
     const own = steps.filter((step) => calls.get(step) === calls.get(failure));
     const [earlier, later] = [own.slice(0, own.indexOf(failure) + 1), own.slice(own.indexOf(failure) + 1)];
-    return later.some((step) => step.accesses.length > 0 && earlier.some((each) => isSameStatement(each, step)));
+    const retry = later.filter((_, i) => later.slice(0, i + 1).some(({ isInTransaction }) => !isInTransaction));
+    return retry.some((step) => step.accesses.length > 0 && earlier.some((each) => isSameStatement(each, step)));
   };
   return failures.length === 0 ? undefined : !failures.every(isRetried);
 }
@@ -109,6 +110,7 @@ export class RemedyTrial {
   readonly #orders = new Map<string, Outcome>();
   /** The new errors of the call that loses the race, unless the service handles them already. */
   readonly #loserErrors = new Set<string>();
+  #hasRetried = false;
   #skippedOrders = 0;
   /** A sentence if the order of the finding still ends with the damage of another finding. */
   #remainder = '';
@@ -175,7 +177,8 @@ export class RemedyTrial {
       const success = `Tried in ${plural(this.#orders.size, 'order')}: ${this.#describeSuccess()}${this.#remainder}`;
       const notes = [...(yield* this.#repeatRelated()), ...(yield* this.#replayToEnd(brokenRequests))];
       const result = [success, ...(coversWriters ? [] : [OTHER_WRITERS]), ...notes].join(' ');
-      return { status: 'works', result, ...(this.#loserErrors.size > 0 && { followUp: this.#describeHandling() }) };
+      if (this.#loserErrors.size > 0) return { status: 'works', result, followUp: this.#describeHandling() };
+      return { status: 'works', result, ...(this.#hasRetried && { followUp: '' }) };
     } catch (error) {
       return resultOf(error);
     }
@@ -229,8 +232,8 @@ export class RemedyTrial {
     const { kind, harmful } = this.#advice.diagnosis;
     const errors = [...this.#loserErrors].filter((error, _, all) => error !== 'an error' || all.length === 1).join(' or ');
     if (this.#loserErrors.has(`error ${serializationCodeOf(harmful)}`)) return retryAfter(errors);
-    const reaction = kind === 'duplicate number' ? 'retry with a new number' : 'respond as when the check fails';
-    return `The slower request then gets ${errors}: catch it, ${harmful?.isInTransaction === true ? 'roll back, ' : ''}and ${reaction}.`;
+    const reaction = kind === 'duplicate number' ? 'retry with a new number' : 'send your usual response for that case';
+    return `The later write then fails with ${errors}: catch it, ${harmful?.isInTransaction === true ? 'roll back, ' : ''}and ${reaction}.`;
   }
 
   #newErrorsIn(outcome: Pick<Outcome, 'steps'>): readonly string[] {
@@ -412,7 +415,9 @@ export class RemedyTrial {
     if (errors.length > 0 && this.#patch?.kind === 'migration') yield* this.#runSerially(serialPairOf(experiment));
     // The simulator does not see SQLite's errors.
     const hasServerError = outcome.answers.some(({ status }) => status === 500);
-    if (lacksRetry(experiment, outcome) ?? (hasServerError || verdict.length > 0))
+    const givesUp = lacksRetry(experiment, outcome);
+    this.#hasRetried ||= givesUp === false;
+    if (givesUp ?? (hasServerError || verdict.length > 0))
       for (const error of errors.length === 0 && hasServerError ? ['an error'] : errors) this.#loserErrors.add(error);
     this.#orders.set(keyOfOrder(experiment), outcome);
     return outcome;

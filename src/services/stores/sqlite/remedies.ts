@@ -41,7 +41,8 @@ export const remedies: StoreRemedies = {
   writeLock(first, lockedOut) {
     if (lockedOut?.errorCode === SHARED_CACHE_ERROR) return null;
     const file = first.line?.file ?? '';
-    const followUp = file.endsWith('.rb') ? 'Before Rails 8, use a busy handler that sleeps in Ruby.' : 'That needs a busy timeout.';
+    const timeout = file.endsWith('.rb') ? 'Before Rails 8, use a busy handler that sleeps in Ruby.' : 'Set PRAGMA busy_timeout.';
+    const followUp = first.sqlite?.isSynchronous ? `${timeout} Await nothing inside it, if requests share the connection.` : timeout;
     return { statement: 'BEGIN IMMEDIATE', ...(!HAS_DEFAULT_TIMEOUT.test(file) && { followUp }) };
   },
   waitForLock,

@@ -129,7 +129,7 @@ function staleStateOf(difference: Difference): string {
     (path) => isInFocus(difference, line, path) && String(before.get(path)) !== String(after.get(path)),
   );
   const state = changed.slice(0, 1).map((path) => ` with ${nameOfField(line.fact, path)} = ${valueInWords(before.get(path) ?? [])}`);
-  return `two calls act on ${subjectOf(line.fact)}${line.fact.before === null ? '' : state.join('')}, so `;
+  return `both requests act on ${subjectOf(line.fact)}${line.fact.before === null ? '' : state.join('')}, so `;
 }
 
 /** `mayLoseUpdate`: calls have overlapped, and all of them were acknowledged. Null if nothing differs. */

@@ -32,7 +32,7 @@ function textInWords(text: string, other = ''): string {
 
 /** `others` are the items with which these are contrasted. */
 export function valueInWords(items: readonly string[], others: readonly string[] = []): string {
-  if (items.length === 0) return others.length > 1 ? '[]' : 'nothing';
+  if (items.length === 0) return others.length > 1 ? '[]' : 'null';
   if (items.length === 1 && others.length <= 1) return textInWords(items[0] as string, others[0]);
   if (Math.max(items.length, others.length) <= MOST_ITEMS) return `[${items.map((item) => textInWords(item)).join(', ')}]`;
   const shared = new Set(others);

@@ -43,9 +43,9 @@ function harmOfFailure({ trial, order }: Objection, failure: CallFailure): strin
   }
   if (failure.kind === 'server-error') {
     const usual = answerOf(order, failure.id);
-    return (
-      describe(answerOf(trial, failure.id) as Answer) + (usual?.status ? ` instead of ${resultInWords(usual).replace('status ', '')}` : '')
-    );
+    const instead = usual?.status ? ` instead of ${resultInWords(usual).replace('status ', '')}` : '';
+    const code = outcome.steps.find(({ errorCode }) => order.outcome.steps.every((step) => step.errorCode !== errorCode))?.errorCode;
+    return describe(answerOf(trial, failure.id) as Answer) + instead + (code === undefined ? '' : ` after ${errorInWords(trial, code)}`);
   }
   const step = failure.kind === 'a deadlock' ? deadlockIn(outcome) : outcome.steps.find(({ collision }) => collision === failure.kind);
   const tables = [...(step?.writes ?? []), ...(step?.reads ?? [])].map((name) => name.slice(name.indexOf(' ') + 1));
@@ -74,7 +74,7 @@ function harmOfResults(objection: Objection): string {
   if (own.length <= serial.length && failed !== undefined)
     return `${operationOf(trial.experiment, failed)} gets ${resultInWords(failed)}, but ${place} is as if it had succeeded`;
   const succeed = `${callsInWords(trial, own)} ${own.length > 1 ? 'succeed' : 'succeeds'}`;
-  return `${succeed}, but ${place} is as if ${serial.length === 0 ? 'none' : `only ${serial.length}`} had`;
+  return `${succeed}, but ${place} shows the effect of ${serial.length === 0 ? 'none' : `only ${serial.length}`}`;
 }
 
 /** Describes an error that the serial run lacks. Developers know the error from their logs, so it is named before the wrong data. */
@@ -108,7 +108,9 @@ function harmOfEffects(objection: Objection & { readonly kind: 'effects' }): str
   const last = answers.at(-1);
   if (answers.length > calls.length && last?.ok === false) return `${harm}, and the retry gets ${resultInWords(last)}`;
   const hasSurplus = isOverlap && successes.length > Math.max(1, successesOf(order).length);
-  return hasSurplus ? `${harm}; ${callsInWords(trial, successes)} succeed instead of only ${successesOf(order).length}` : harm;
+  return hasSurplus
+    ? `${harm}; ${successes.length === 2 ? 'both' : successes.length} requests succeed instead of ${successesOf(order).length || 'none'}`
+    : harm;
 }
 
 function circumstanceOf({ experiment: { calls }, outcome: { hit } }: Trial): string | null {

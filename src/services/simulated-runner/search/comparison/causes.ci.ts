@@ -103,7 +103,7 @@ it('a shared answer is a finding if it is a ticket number, but not if it may be 
 it('two equal requests that each pay out the whole balance are a finding', async () => {
   const { findings } = await compare(PAY_OUT);
   expect(findings.map(({ name, summary }) => [name, summary])).toEqual([
-    ['race:pay+pay:cards', '2 calls of pay succeed, but cards is as if only 1 had'],
+    ['race:pay+pay:cards', '2 calls of pay succeed, but cards shows the effect of only 1'],
   ]);
 });
 

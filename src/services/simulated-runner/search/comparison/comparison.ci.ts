@@ -41,11 +41,7 @@ describe('overlapping requests', () => {
   it('exceed a limit one call before it, and the saved run passes once the service is fixed', async () => {
     const { findings } = await compare(OVERSELLS);
     expect(findings.map(({ name, summary, details }) => [name, summary, details[2]])).toEqual([
-      [
-        'race:buy+buy:sales',
-        'sales gets 2 new rows instead of 1; 2 calls of buy succeed instead of only 1',
-        'Sent beforehand: buy (2 times).',
-      ],
+      ['race:buy+buy:sales', 'sales gets 2 new rows instead of 1; both requests succeed instead of 1', 'Sent beforehand: buy (2 times).'],
     ]);
     expect(findings[0]?.cause?.statements.at(-1)).toMatchObject({
       text: expect.stringMatching(/^INSERT INTO sales/),

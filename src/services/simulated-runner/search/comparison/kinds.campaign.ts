@@ -247,7 +247,7 @@ describe('the name and the headline', () => {
       { name: 'race:pay+pay:cards' },
       {
         name: 'race:shut+shut:actions',
-        harm: expect.stringMatching(/^two calls act on cards row 1 with state = "open", so actions gets 2 new rows/),
+        harm: expect.stringMatching(/^both requests act on cards row 1 with state = "open", so actions gets 2 new rows/),
       },
     ]);
   });
