@@ -41,6 +41,11 @@ it.each([
   expect([framework?.name, framework && describeCall(framework, { call: 'upsert' })]).toEqual(['Prisma', sentence]);
 });
 
+it("Hibernate's isolation level is spelled as its constant", () => {
+  const framework = detect({ 'Shop.java': 'import org.hibernate' }, 'select i1_0.id from items i1_0');
+  expect(framework && describeCall(framework, { call: { level: 'read committed' } })).toMatch(/ to READ_COMMITTED\.$/);
+});
+
 it.each([
   [true, 'In Django, add .select_for_update() inside transaction.atomic().'],
   [false, 'In Django, add .select_for_update().'],
