@@ -12,6 +12,7 @@ describe('the advice on source maps', () => {
 
   it.each([
     ['serverSourceMaps', next],
+    ['turbopackSourceMaps', [...next, '.next/server/chunks/[turbopack]_runtime.js']],
     ['nuxt.config', ['.nuxt/app.mjs', '.output/nitro.json', '.output/server/index.mjs']],
     ['nitro({', ['.output/nitro.json', '.output/server/index.mjs']],
     ['vite.config', ['.svelte-kit/output/server/index.js']],

@@ -4,13 +4,15 @@ import { join } from 'node:path';
 import type { Launch } from '../program.ts';
 import type { Instance } from '../run/instance.ts';
 
+const TURBOPACK = '.next/server/chunks/[turbopack]_runtime.js';
 /** `folder` has the built server, and `marker` shows which framework has built it. The first match counts. */
 const BUILDS = [
+  { folder: '.next/server', marker: TURBOPACK, setting: '`experimental: { turbopackSourceMaps: true }` in next.config' },
   { folder: '.next/server', marker: '.next/BUILD_ID', setting: '`experimental: { serverSourceMaps: true }` in next.config' },
   { folder: '.output/server', marker: '.nuxt', setting: '`sourcemap: { server: true }` in nuxt.config' },
   { folder: '.output/server', marker: '.output/nitro.json', setting: '`nitro({ sourcemap: true })` in vite.config' },
   { folder: '.svelte-kit/output/server', marker: '.svelte-kit', setting: '`build: { sourcemap: true }` in vite.config' },
-  { folder: 'dist', marker: 'nest-cli.json', setting: '`"sourceMap": true` in tsconfig.json' },
+  { folder: 'dist', marker: 'nest-cli.json', setting: '`"sourceMap": true` in tsconfig.json (with webpack, also `devtool`)' },
 ] as const;
 
 /** Next.js always has maps for its middleware and edge runtime, at the top of its folder. */
