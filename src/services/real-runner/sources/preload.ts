@@ -7,7 +7,15 @@
 import type { Position } from '../../experiments/index.ts';
 import { TRACED_BYTES } from './write-log.ts';
 
-/** Wraps the methods of `node:sqlite`, better-sqlite3 and sqlite3. Returns the function that does so for the first. Part of the script. */
+function attempt(action: () => unknown): void {
+  try {
+    action();
+  } catch {
+    // An old Node.js, a frozen `Error` or a lack of watchers costs only the lines.
+  }
+}
+
+/** Wraps the methods of `node:sqlite`, better-sqlite3 and sqlite3. Returns the function that does so for the first. */
 function wrapSqlite(load: NodeJS.Require, note: (sql: unknown) => void): () => void {
   type Members = Record<string, unknown>;
   const wrapped = new WeakSet<object>();
@@ -34,16 +42,12 @@ function wrapSqlite(load: NodeJS.Require, note: (sql: unknown) => void): () => v
     const { emitWarning } = process;
     // Loading it warns that it is experimental.
     process.emitWarning = () => undefined;
-    try {
-      wrap(load('node:sqlite').DatabaseSync, load('node:sqlite').StatementSync);
-    } catch {
-      // This Node.js lacks it.
-    }
+    attempt(() => wrap(load('node:sqlite').DatabaseSync, load('node:sqlite').StatementSync));
     process.emitWarning = emitWarning;
   };
 }
 
-/** Returns a function that gives the position of a frame, or null if its line would be wrong. Part of the script. */
+/** Returns a function that gives the position of a frame, or null if its line would be wrong. */
 function createLocator(load: NodeJS.Require, folder: string): (site: NodeJS.CallSite) => Position | null {
   const fs = load('fs') as typeof import('node:fs');
   const parsed = new Map<string, import('node:inspector').Debugger.ScriptParsedEventDataType>();
@@ -84,10 +88,11 @@ function createLocator(load: NodeJS.Require, folder: string): (site: NodeJS.Call
 
 interface Origin {
   readonly sites: readonly NodeJS.CallSite[];
-  readonly parent: Origin | undefined;
+  readonly parent?: Origin | undefined;
+  readonly depth: number;
 }
 
-/** The innermost frame comes first. Part of the script. */
+/** The innermost frame comes first. */
 function listCallers(origin: Origin): readonly NodeJS.CallSite[] {
   const [mostOrigins, mostFrames] = [500, 300];
   const newest = new Map<string, NodeJS.CallSite>();
@@ -102,40 +107,39 @@ function listCallers(origin: Origin): readonly NodeJS.CallSite[] {
   return [...newest.values()].filter((site) => !/(^|\.)then$/.test(site.getFunctionName() || '')).slice(0, mostFrames);
 }
 
-const HELPERS = { wrapSqlite, createLocator, listCallers };
-
-/** Its text is the script, so it uses nothing of this module, and nothing that an old Node.js lacks. */
-function preload(load: NodeJS.Require, helpers: typeof HELPERS, folder: string, marker: string, log: string, tracedBytes: number): void {
+/** The script is the text of the functions above and this one, so they use no imports, and no syntax that an old Node.js lacks. */
+function preload(load: NodeJS.Require, folder: string, marker: string, log: string, tracedBytes: number): void {
   const fs = load('fs') as typeof import('node:fs');
   const hooks = load('async_hooks') as typeof import('node:async_hooks');
   const { prototype } = (load('net') as typeof import('node:net')).Socket;
-  const locate = helpers.createLocator(load, folder);
-  let origins = new WeakMap<object, Origin>();
-  let isTracing = false;
+  const locate = createLocator(load, folder);
+  let [origins, isTracing] = [new WeakMap<object, Origin>(), false];
   const currentOrigin = (): Origin => {
     const { stackTraceLimit, prepareStackTrace } = Error;
-    Error.stackTraceLimit = 60;
-    Error.prepareStackTrace = (_error, sites) => sites;
-    const sites: unknown = new Error().stack;
-    Error.stackTraceLimit = stackTraceLimit;
-    Error.prepareStackTrace = prepareStackTrace;
-    return { sites: Array.isArray(sites) ? sites : [], parent: origins.get(hooks.executionAsyncResource()) };
-  };
-  const hook = hooks.createHook({ init: (_id, _type, _trigger, resource) => void origins.set(resource, currentOrigin()) });
-  const note = (data: unknown, handle?: object): void => {
-    if (!isTracing || !(typeof data === 'string' || data instanceof Uint8Array)) return;
-    const origin = currentOrigin();
-    // What a driver sends when the answer arrives belongs to the same call.
-    if (handle) origins.set(handle, origin);
-    const text = Buffer.from(data.slice(0, tracedBytes)).toString('latin1', 0, tracedBytes);
+    const parent = origins.get(hooks.executionAsyncResource());
+    // The chain of an endless loop is cut. Frames would keep it alive too, through their receivers.
+    if (parent && parent.depth >= 2000) return { sites: [], depth: 0 };
     try {
-      const frames = helpers.listCallers(origin).flatMap((site) => locate(site) || []);
-      fs.appendFileSync(log, `${JSON.stringify({ text, frames })}\n`);
-    } catch {
-      // The step then has no line.
+      Object.assign(Error, { stackTraceLimit: 60, prepareStackTrace: (_error: Error, sites: unknown) => sites });
+      const sites: unknown = new Error().stack;
+      return { sites: Array.isArray(sites) ? sites : [], parent, depth: parent ? parent.depth + 1 : 0 };
+    } finally {
+      Object.assign(Error, { stackTraceLimit, prepareStackTrace });
     }
   };
-  const wrapBuiltInSqlite = helpers.wrapSqlite(load, note);
+  const hook = hooks.createHook({ init: (_id, _type, _trigger, resource) => attempt(() => origins.set(resource, currentOrigin())) });
+  const note = (data: unknown, handle?: object): void => {
+    if (!isTracing || !(typeof data === 'string' || data instanceof Uint8Array)) return;
+    attempt(() => {
+      const origin = currentOrigin();
+      // What a driver sends when the answer arrives belongs to the same call.
+      if (handle) origins.set(handle, origin);
+      const text = Buffer.from(data.slice(0, tracedBytes)).toString('latin1', 0, tracedBytes);
+      const frames = listCallers(origin).flatMap((site) => locate(site) || []);
+      fs.appendFileSync(log, `${JSON.stringify({ text, frames })}\n`);
+    });
+  };
+  const wrapBuiltInSqlite = wrapSqlite(load, note);
   const write = prototype.write as (...args: unknown[]) => boolean;
   prototype.write = function (this: { readonly _handle?: object }, ...args: unknown[]): boolean {
     note(args[0], this._handle);
@@ -144,20 +148,17 @@ function preload(load: NodeJS.Require, helpers: typeof HELPERS, folder: string, 
   const update = (): void => {
     isTracing = fs.existsSync(marker);
     if (isTracing) wrapBuiltInSqlite();
-    if (isTracing) hook.enable();
-    else hook.disable();
-    if (!isTracing) origins = new WeakMap();
+    else origins = new WeakMap();
+    hook[isTracing ? 'enable' : 'disable']();
   };
-  try {
+  attempt(() => {
     fs.watch(marker.replace(/\/[^/]*$/, ''), { persistent: false }, update).on('error', () => undefined);
     update();
-  } catch {
-    // The system allows no further watcher. The service runs all the same.
-  }
+  });
 }
 
 /** `marker` has a folder of its own below `folder`. */
 export function preloadScript(folder: string, marker: string, log: string): string {
-  const helpers = Object.entries(HELPERS).map(([name, helper]) => `${name}: ${helper}`);
-  return `(${preload})(require, { ${helpers.join()} }, ...${JSON.stringify([folder, marker, log, TRACED_BYTES])});\n`;
+  const helpers = [attempt, wrapSqlite, createLocator, listCallers].join('\n');
+  return `${helpers}\n(${preload})(require, ...${JSON.stringify([folder, marker, log, TRACED_BYTES])});\n`;
 }

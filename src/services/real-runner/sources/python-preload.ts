@@ -23,7 +23,7 @@ def _install(folder, marker, log, traced_bytes):
         while frame is not None and frame.f_code.co_filename not in event_loop:
             path = frame.f_code.co_filename
             if frame.f_code.co_name == 'run_for_callers':
-                return frames + frame.f_locals['callers']
+                return (frames + frame.f_locals['callers'])[:300]
             if path.endswith('.py') and ('-packages/' in path or not path.startswith((folder, standard))):
                 frames.append({'path': os.path.abspath(path), 'line': frame.f_lineno, 'column': 1})
             frame = frame.f_back
@@ -51,14 +51,12 @@ def _install(folder, marker, log, traced_bytes):
             file.write(json.dumps({'text': sent[:traced_bytes].decode('latin1'), 'frames': list_callers()}) + '\\n')
 
     # A hook gets a traced call, and returns the function and the arguments to call.
-    def sends(position):
-        return lambda original, args: note(args[position]) or (original, args)
-
-    def starts_task(original, args):
-        return with_callers(original), args
+    sends = lambda position: lambda original, args: note(args[position]) or (original, args)
 
     def runs_in_thread(original, args):
-        return original, (args[0], with_callers(args[1])) + args[2:]
+        # An InterpreterPoolExecutor cannot send a closure to its workers.
+        is_isolated = any(each.__name__ == 'InterpreterPoolExecutor' for each in type(args[0]).__mro__)
+        return original, args if is_isolated else (args[0], with_callers(args[1])) + args[2:]
 
     # For each module: the class, its methods, and what they do.
     hooks = {
@@ -67,7 +65,7 @@ def _install(folder, marker, log, traced_bytes):
         'pymysql.cursors': ('Cursor', ['execute'], sends(1)),
         'asyncpg.connection': ('Connection', ['execute', '_execute'], sends(1)),
         'http.client': ('HTTPConnection', ['send'], sends(1)),
-        'asyncio.tasks': (None, ['create_task'], starts_task),
+        'asyncio.tasks': (None, ['create_task', 'ensure_future', 'gather'], lambda original, args: (with_callers(original), args)),
         'concurrent.futures.thread': ('ThreadPoolExecutor', ['submit'], runs_in_thread),
         'aiosqlite.core': ('Connection', ['_execute'], runs_in_thread),
     }
@@ -92,18 +90,15 @@ def _install(folder, marker, log, traced_bytes):
 
     # The classes of sqlite3 cannot be changed, so subclasses become its default factories.
     def wrap_sqlite(module):
-        class Cursor(module.Cursor):
-            pass
-
-        class Connection(module.Connection):
-            def cursor(self, factory=Cursor):
-                return super().cursor(factory)
-
+        Cursor = type('Cursor', (module.Cursor,), {'__module__': 'sqlite3'})
+        cursor = lambda self, factory=Cursor: super(Connection, self).cursor(factory)
+        Connection = type('Connection', (module.Connection,), {'__module__': 'sqlite3', 'cursor': cursor})
         for name in ('execute', 'executemany', 'executescript'):
             wrap(Cursor, name, sends(1))
             wrap(Connection, name, sends(1))
-        connect = module.connect
-        module.connect = lambda *args, **named: connect(*args, **(named if len(args) > 5 else dict({'factory': Connection}, **named)))
+        connect = lambda original, *args, **named: original(*args, **(named if len(args) > 5 else dict({'factory': Connection}, **named)))
+        # Like the built-in function, a bound one gets no self as the attribute of a class.
+        module.connect = connect.__get__(module.connect)
 
     class Loader(SourceFileLoader):
         def exec_module(self, module):

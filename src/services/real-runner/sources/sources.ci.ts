@@ -49,6 +49,52 @@ echo explode(':', stream_socket_get_name($first, false))[1];`,
   });
 });
 
+describe('a traced process', () => {
+  it('needs bounded memory in a long loop of Node.js', { timeout: 60_000 }, () => {
+    const { output, linesOf } = trace(`${process.execPath} --max-old-space-size=40 loop.cjs`, {
+      'loop.cjs': `const turn = (left) => setImmediate(() => (left > 0 ? turn(left - 1) : process.stdout.write('SELECT 1')));
+turn(100100);`,
+    });
+    expect([output, linesOf('SELECT 1')?.[0]]).toEqual(['SELECT 1', 'loop.cjs:1']);
+  });
+
+  it.each([
+    'Object.freeze(Error)',
+    "Object.defineProperty(Error, 'prepareStackTrace', { set() { throw new Error('locked'); } })",
+    "delete require('async_hooks').executionAsyncResource",
+  ])('goes on after %s', (change) => {
+    const script = `${change}; setImmediate(() => process.stdout.write(typeof new Error().stack + Error.stackTraceLimit));`;
+    expect(trace(`${process.execPath} main.cjs`, { 'main.cjs': script }).output).toBe('string10');
+  });
+
+  it.skipIf(lacks('python3'))("can use sqlite3's connect as the attribute of a class (needs Python)", () => {
+    const script = `import sqlite3
+class Store: connect = sqlite3.connect
+db = Store().connect(':memory:')
+print(type(db), type(db.cursor()))`;
+    expect(trace('python3 main.py', { 'main.py': script }).output).toBe("<class 'sqlite3.Connection'> <class 'sqlite3.Cursor'>\n");
+  });
+
+  it.skipIf(lacks('python3'))('names the line of asyncio.gather as a caller (needs Python)', () => {
+    const { linesOf } = trace('python3 main.py', {
+      'main.py': `import asyncio, sqlite3
+async def read(): sqlite3.connect(':memory:').execute('SELECT 1')
+async def main(): await asyncio.gather(read())
+asyncio.run(main())`,
+    });
+    expect(linesOf('SELECT 1')).toEqual(['main.py:2', 'main.py:3']);
+  });
+
+  it.skipIf(lacks('python3'))('gives an InterpreterPoolExecutor the function itself (needs Python)', () => {
+    const script = `import concurrent.futures, pickle
+class InterpreterPoolExecutor(concurrent.futures.ThreadPoolExecutor):
+    def _adjust_thread_count(self): print(pickle.loads(pickle.dumps(self._work_queue.get())) is not None)
+concurrent.futures._base.Future = dict
+InterpreterPoolExecutor().submit(len, '')`;
+    expect(trace('python3 main.py', { 'main.py': script }).output).toBe('True\n');
+  });
+});
+
 describe('a statement of SQLite', () => {
   it.skipIf(lacks('python3'))("has its line with Python's sqlite3 (needs Python)", () => {
     const { output, linesOf } = trace('python3 till.py', {
