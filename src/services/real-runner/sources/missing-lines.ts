@@ -15,7 +15,7 @@ const BUILDS = [
   { folder: 'dist', marker: 'nest-cli.json', setting: '`"sourceMap": true` in tsconfig.json (with webpack, also `devtool`)' },
 ] as const;
 
-/** Next.js always has maps for its middleware and edge runtime, at the top of its folder. */
+/** Ignores maps directly in `.next/server`, which Next.js always writes for its middleware and edge runtime. */
 const hasMaps = (folder: string): boolean =>
   readdirSync(folder, { withFileTypes: true }).some((entry) =>
     entry.isDirectory()
@@ -40,7 +40,7 @@ export function explainMissingLines(instances: readonly Instance[], services: re
   const [file] = instances.flatMap(({ sources }) => sources.unmappedFile ?? []);
   if (file !== undefined)
     return adviseOnSourceMaps(services)[0] ?? `Source lines are missing, because ${file} has no source map. Build it with source maps.`;
-  // Without the fence, any service may need the C library.
+  // Without the fence, the loaded runtimes are unknown, so assume that the service needs the C library.
   const problem = instances.find(
     ({ sources, machine }) => sources.libraryProblem !== null && machine.view?.hasLoaded(/\/(lib)?(php|ruby|jvm)[^/]*$/m) !== false,
   )?.sources.libraryProblem;

@@ -2,7 +2,7 @@
  * The script that every Node.js process of a service loads first. While a marker file exists, it notes for each write to a socket
  * and each statement of SQLite which calls have led to it. Otherwise it does nothing.
  * Each asynchronous resource keeps the stack that has created it, and a link to the resource that was running then. The callers of a
- * write are the frames along those links. Only the newest frame of a function counts, because older ones are its earlier statements.
+ * write are the frames along those links. Only a function's newest frame counts: its older frames belong to earlier statements.
  */
 import type { Position } from '../../experiments/index.ts';
 import { TRACED_BYTES } from './write-log.ts';
@@ -98,7 +98,7 @@ function listCallers(origin: Origin): readonly NodeJS.CallSite[] {
   const newest = new Map<string, NodeJS.CallSite>();
   for (let at: Origin | undefined = origin, count = 0; at && count < mostOrigins; at = at.parent, count++)
     for (const site of at.sites) {
-      // A frame that only awaits the running code does not say which of its calls that code belongs to.
+      // Stop at an async frame: it shows where a caller awaits, which need not be the call that started this code.
       if (site.isAsync() && at.parent) break;
       const id = `${site.getScriptNameOrSourceURL()}:${site.getEnclosingLineNumber()}:${site.getEnclosingColumnNumber()}`;
       if (!newest.has(id)) newest.set(id, site);

@@ -25,7 +25,7 @@ export interface StepOrigin {
   readonly stack?: readonly SourceFrame[];
 }
 
-/** Undefined for a handler in a package, whose innermost frames are those of a driver. */
+/** Returns undefined if a package handles the request, because the innermost frames then belong to a driver. */
 function describeStack(stack: readonly SourceFrame[]): string | undefined {
   const firsts = stack.filter((frame, i) => stack.findIndex(({ file }) => file === frame.file) === i).slice(0, MOST_FILES);
   return firsts.some(({ file }) => isInPackage(file)) ? undefined : firsts.map(({ file, line }) => `${file}:${line}`).join(', from ');
@@ -104,7 +104,7 @@ export class Sources {
   of(bytes: Buffer, exchange?: Exchange, clientPort?: number): StepOrigin {
     const needsSql = this.#writes !== null || exchange?.whole?.includes('/*') === true;
     const [sql] = needsSql ? [parseJson(exchange?.whole ?? '')].flat() : [];
-    // The bytes of a prepared statement lack the text that Python has noted.
+    // Python logs the SQL text, which the bytes that execute a prepared statement do not contain.
     const write = this.#writes?.find(bytes, clientPort) ?? (typeof sql === 'string' ? this.#writes?.find(Buffer.from(sql)) : undefined);
     const positions = write === undefined ? [] : 'runtime' in write ? this.#nativeStacks.positionsOf(write) : write.frames;
     const callers = positions.length === 0 ? null : withFilesAt(this.#filesRoot, () => this.#places.callersOf(positions));

@@ -1,4 +1,4 @@
-/** Finds the framework that has generated a statement, and words a remedy for that framework. */
+/** Finds the framework that has generated a statement, and describes a remedy in that framework's API. */
 import { posix } from 'node:path';
 import { readText } from '../../../base/node/optional-files.ts';
 import type { ServiceStep } from '../../steps/index.ts';
@@ -22,8 +22,8 @@ const foldersAbove = (path: string): readonly string[] =>
   posix.dirname(path) === path ? [] : [posix.dirname(path), ...foldersAbove(posix.dirname(path))];
 
 /**
- * `steps` went to one store. A framework must be able to have generated one of them, and be the only such framework that their source
- * file names, or else the manifests between that file and the working directory. So SQL that was written by hand has no framework.
+ * Finds the framework that generated `steps`, which went to one store. Candidates are the frameworks whose SQL style matches a step,
+ * so hand-written SQL has none. The source file must name exactly one candidate. If it names none, the manifests above it decide.
  */
 export function frameworkOf(steps: readonly ServiceStep[]): Framework | undefined {
   const file = steps.find(({ line }) => line)?.line?.file;

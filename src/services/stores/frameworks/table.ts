@@ -94,7 +94,7 @@ export const FRAMEWORKS: readonly Framework[] = [
     index: 'give the fields a uniqueIndex tag with one name', migration: 'send it with db.Exec() in a migration',
     immediate: 'add _txlock=immediate to the DSN', compute: 'use gorm.Expr()', condition: 'check RowsAffected of .Where(...).Update()',
     upsert: 'add .Clauses(clause.OnConflict{DoNothing: true})' },
-  // These have no cells. They are here because their statements could be mistaken for those of a framework above.
+  // These have no remedy calls. They are listed so that their statements are not attributed to a framework above.
   { name: 'Kysely or MikroORM', language: 'javascript', sign: /kysely|mikro-orm/, query: LOWER_CASE_QUERY },
   { name: "MongoDB's driver", language: 'javascript', sign: /['"]mongodb['"]/ },
 ];
