@@ -44,7 +44,7 @@ const charge = { ...sql(''), kind: 'call', hasIdempotencyKey: true };
 const longSet = Object.fromEntries(['a', 'b', 'c'].map((field) => [field, 'long '.repeat(30)]));
 
 it.each<[string, Diagnosis, RegExp]>([
-  ['$inc', race('lost update', find({}), update({ $set: longSet, $inc: { n: 1 } })), /in the filter/],
+  ['$inc', race('lost update', find({}), update({ $set: longSet, $inc: { n: 1 } })), /into the filter/],
   ['$push', race('check-then-act', find({}), update({ $push: { tags: 'x' } })), /\{ "tags": \{ \$ne: value \} \}/],
   ['$ne', race('check-then-act', find({}), update({ $push: { tags: 'x' } }, { q: { tags: { $ne: 'x' } } }, 0)), /Check its result/],
   ['conditional', race('lost update', sql(READ), sql(`${WRITE} AND n > 0`)), /from the stored value/],
