@@ -57,10 +57,14 @@ export function runSection(run: RunLines, { isVerbose }: Layout, usedLines: numb
   return [...spaced(run(Math.max(RUN_LINES, SCREEN_LINES - usedLines))), 'The whole run: add --verbose, or --html FILE.'];
 }
 
+/** Scripts take each line that begins with FINDING for a violation. */
+const titleOf = ({ name, isUnconfirmed }: DescribedFinding, position: string): string =>
+  `${isUnconfirmed ? 'NOT CONFIRMED' : `FINDING ${position}`}  ${name}`;
+
 /** Formats a minor finding as a single unwrapped line. */
 export function minorLine(finding: DescribedFinding, position: string): string {
   const place = placesOfCause(finding).at(-1);
-  return `FINDING ${position}  ${finding.name}  ${minorReasonOf(finding)}. ${describeHarm(finding)}${place ? `, at ${place}` : ''}`;
+  return `${titleOf(finding, position)}  ${minorReasonOf(finding)}. ${describeHarm(finding)}${place ? `, at ${place}` : ''}`;
 }
 
 /** Leaves out the folder of a file that the steps or the text have named already, unless another file has the same name. */
@@ -107,7 +111,7 @@ function shortLines(finding: DescribedFinding, run: RunLines, { width, isCompact
 /** `position` is for example `1`, or in a file `1 of 3`. */
 export function findingLines(finding: DescribedFinding, position: string, run: RunLines, layout: Layout): readonly string[] {
   const { width, isVerbose } = layout;
-  const title = `FINDING ${position}  ${finding.name}`;
+  const title = titleOf(finding, position);
   if (!isVerbose) return [title, ...shortLines(finding, run, layout)];
   return [
     title,

@@ -77,6 +77,8 @@ export interface Report extends Summary {
   readonly judged: JudgedSearch<DescribedFinding>;
   /** In the order of `judged.findings`. */
   readonly findings: readonly ReportedFinding[];
+  /** On real processes: the findings that the search has seen, but had no time to confirm. The text shows them after `findings`. */
+  readonly waiting?: readonly ReportedFinding[];
   readonly announced: AnnouncedFindings;
   readonly seconds: number;
   /** The command of this search, if it had `--only`. */

@@ -24,8 +24,9 @@ const BELOW_VERDICT = '        ';
 export const howToAccept = (finding: DescribedFinding): string => `If this is intended: ${acceptLine(exactNameOf(finding))}`;
 
 export function showOutcome(io: Io, outcome: SearchOutcome, indent: string, detail: Detail = 'usual'): void {
-  const hasCommand = (line: string): boolean => outcome.unconfirmed.some(({ rerun }) => rerun !== undefined && line.endsWith(rerun));
-  for (const line of outcomeLines(outcome, detail)) io.out(hasCommand(line) ? indent + line : wrapped(line, indent, io.width));
+  // An unconfirmed finding with a command has been printed in full.
+  const unconfirmed = outcome.unconfirmed.filter(({ rerun }) => rerun === undefined);
+  for (const line of outcomeLines({ ...outcome, unconfirmed }, detail)) io.out(wrapped(line, indent, io.width));
 }
 
 export function showNotTested(io: Io, notTested: readonly string[] = [], indent = ''): void {
@@ -57,7 +58,7 @@ export function findingText(io: Io, report: Report, reported: ReportedFinding, p
     ...(layout.isVerbose && repeats !== undefined ? [`Seen in ${repeats.seen} of ${counted(repeats.tried, 'run')}.`] : []),
     // Always show the `accept` line if there is an `exactName`: accepting the title's name would also accept another finding.
     ...(hasOperations && (layout.isVerbose || isSingle || finding.exactName !== undefined) ? [howToAccept(finding)] : []),
-    seed === null ? `Check your fix: ${rerun}` : `Seed ${seed}; again: ${rerun}`,
+    seed === null ? `${finding.isUnconfirmed ? 'Confirm it' : 'Check your fix'}: ${rerun}` : `Seed ${seed}; again: ${rerun}`,
     ...furtherCommands.map(({ label, text }) => `${label}: ${text}`),
   ];
   return [...body, ...commands.map((line) => (isSingle ? line : INDENT + line))].join('\n');
@@ -65,17 +66,18 @@ export function findingText(io: Io, report: Report, reported: ReportedFinding, p
 
 /** The first finding is always shown with its steps, so that `--only` explains a minor finding. */
 function showFindings(io: Io, report: Report, layout: Layout): void {
+  const all = [...report.findings, ...(report.waiting ?? [])];
   const isShort = (index: number): boolean =>
-    index > 0 && !layout.isVerbose && minorReasonOf((report.findings[index] as ReportedFinding).finding) !== undefined;
-  const isLong = report.findings.filter((_, index) => !isShort(index)).length > MOST_WITH_STATEMENTS;
-  for (const [index, reported] of report.findings.entries()) {
+    index > 0 && !layout.isVerbose && minorReasonOf((all[index] as ReportedFinding).finding) !== undefined;
+  const isLong = all.filter((_, index) => !isShort(index)).length > MOST_WITH_STATEMENTS;
+  for (const [index, reported] of all.entries()) {
     const ownLayout = { ...layout, isCompact: isLong && index > 0 };
     if (!isShort(index) || !isShort(index - 1)) io.out('');
-    if (reported.finding.isOtherRace && report.findings[index - 1]?.finding.isOtherRace !== true)
-      io.out('Other findings, not the target of --only:');
+    if (reported.finding.isOtherRace && all[index - 1]?.finding.isOtherRace !== true) io.out('Other findings, not the target of --only:');
     const position = String(index + 1);
     io.out(isShort(index) ? minorLine(reported.finding, position) : findingText(io, report, reported, position, ownLayout));
   }
+  if (all.length > 0) io.out('');
 }
 
 /** After a violation, what was not tested matters less than after a pass. Only `--verbose` lists it. */
@@ -83,7 +85,7 @@ function showVerdict(io: Io, report: Report, { isVerbose }: Layout): void {
   const { file, judged, findings, announced, scope, result, engines, hasOperations } = report;
   const { notTested = [] } = result;
   const listsReview = isVerbose || findings.length <= MOST_WITH_STATEMENTS || judged.review?.length === 0;
-  io.out(`\nVIOLATION  ${counted(findings.length, 'finding')} after testing ${scope}${reviewCount(judged.review)}`);
+  io.out(`VIOLATION  ${counted(findings.length, 'finding')} after testing ${scope}${reviewCount(judged.review)}`);
   for (const line of announced.withdrawnFrom(judged)) io.out(wrapped(line, INDENT, io.width));
   showOutcome(io, judged, INDENT, isVerbose ? 'all' : 'least');
   if (isVerbose) showEngines(io, engines, INDENT);
@@ -119,11 +121,9 @@ export function showText(given: Io, report: Report): void {
   const { judged, announced, args, findings, singleVerdictLines } = report;
   const layout = terminalLayout(given, args);
   const io = { ...given, width: layout.width };
+  if (singleVerdictLines === undefined) showFindings(io, report, layout);
   if (findings[0] === undefined) return showNoViolation(io, report, judged, announced.withdrawnFrom(judged));
-  if (singleVerdictLines === undefined) {
-    showFindings(io, report, layout);
-    return showVerdict(io, report, layout);
-  }
+  if (singleVerdictLines === undefined) return showVerdict(io, report, layout);
   io.out(findingText(io, report, findings[0], '1', layout));
   showReview(io, judged.review);
 }

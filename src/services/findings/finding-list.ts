@@ -30,6 +30,9 @@ function rankOf({ kind, impact = 'other', isOnlyInLog }: DescribedFinding): numb
   return Math.max(impacts.indexOf(impact), isOnlyInLog ? impacts.indexOf('other') + 0.5 : 0);
 }
 
+export const worstFirst = (a: DescribedFinding, b: DescribedFinding): number =>
+  rankOf(a) - rankOf(b) || findingKinds.indexOf(a.kind) - findingKinds.indexOf(b.kind);
+
 /** A key-value program has no `accept`. */
 type Accepting = { readonly name: string; readonly accept?: { readonly [name: string]: string } };
 
@@ -127,12 +130,7 @@ export class FindingList<Listed extends DescribedFinding & { readonly origin?: '
 
   /** Sorts the finding that `only` names first, then by impact. Ties stay in the order in which they were found. */
   get sorted(): readonly Listed[] {
-    return [...this.#findings.values()].sort(
-      (a, b) =>
-        Number(a.isOtherRace === true) - Number(b.isOtherRace === true) ||
-        rankOf(a) - rankOf(b) ||
-        findingKinds.indexOf(a.kind) - findingKinds.indexOf(b.kind),
-    );
+    return [...this.#findings.values()].sort((a, b) => Number(a.isOtherRace === true) - Number(b.isOtherRace === true) || worstFirst(a, b));
   }
 
   get accepted(): readonly AcceptedFinding[] {

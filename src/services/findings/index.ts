@@ -9,7 +9,7 @@ export {
   stepLines,
 } from './cause-lines.ts';
 export { describeProgress, describeScope, describeStop } from './coverage-lines.ts';
-export { causeKeyOf, FindingList } from './finding-list.ts';
+export { causeKeyOf, FindingList, worstFirst } from './finding-list.ts';
 export type { AcceptedFinding, JudgedSearch, RolloutCoverage, SearchOutcome } from './outcome.ts';
 export { answerLines, type Detail, describeReviewItem, howToSettle, outcomeLines, reviewCount, reviewSection } from './outcome-lines.ts';
 export { describePlace, describeState } from './place-lines.ts';

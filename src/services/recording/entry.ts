@@ -92,4 +92,5 @@ export const listHeaders = (headers: { readonly [name: string]: string | number 
 export const pathnameOf = (address: string): string => address.replace(/^\w+:\/\/[^/?#]*/, '').split(/[?#]/, 1)[0] || '/';
 
 /** Without the query, which may hold a token. */
-export const describeRequest = ({ method, path }: RequestMessage): string => `${method} ${pathnameOf(path).slice(0, 100)}`;
+export const describeRequest = ({ method, path }: RequestMessage): string =>
+  `${method} ${pathnameOf(path).replace(/(?<=^.{100}).+/s, '...')}`;

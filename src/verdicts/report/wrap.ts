@@ -9,7 +9,8 @@ export function wrap(first: string, text: string, indent: string, width: number)
   return lines;
 }
 
-export const cutTo = (line: string, width: number): string => (line.length <= width ? line : `${line.slice(0, width - 3)}...`);
+export const cutTo = (line: string, width: number): string =>
+  line.length <= width ? line : `${line.slice(0, width - 3).replace(/[\ud800-\udbff]$/, '')}...`;
 
 /** At most `most` lines. The last ends with an ellipsis if any are left out. */
 export function firstLines(lines: readonly string[], most: number, width: number): readonly string[] {

@@ -1,5 +1,5 @@
 /** The verdict of a search on real processes. */
-import { describeStop, FindingList, type JudgedSearch } from '../../../services/findings/index.ts';
+import { describeStop, FindingList, type JudgedSearch, worstFirst } from '../../../services/findings/index.ts';
 import type { RealFinding, RealProgram, RealResult } from '../../../services/real-runner/index.ts';
 import { conclude } from '../../../verdicts/checkers/index.ts';
 
@@ -27,14 +27,16 @@ export function judgeResult(
   const list = new FindingList<RealFinding>({ program });
   const all = comparison?.findings ?? [];
   for (const finding of all) if (!finding.isUnconfirmed) list.add(finding);
-  const waiting = all.filter(({ isUnconfirmed, name, aliases }) => isUnconfirmed && !list.noteIfAccepted(name, aliases));
+  const waiting = all.filter(({ isUnconfirmed, name, aliases }) => isUnconfirmed && !list.noteIfAccepted(name, aliases)).sort(worstFirst);
   for (const item of comparison?.review ?? []) list.addToReview(item);
   const notReached = comparison?.left ?? ['all operations'];
   const hasEnded = only === undefined ? !keepGoing && !list.isEmpty : list.sorted.some(({ isOtherRace }) => !isOtherRace) && !keepGoing;
   const left = hasEnded ? [] : notReached;
   const gaps = [
     ...(isInterrupted && left.length > 0 ? ['interrupted'] : []),
-    ...waiting.map(({ name }) => `${name} was found, but not confirmed`),
+    ...(waiting.length > 1 ? [`${waiting.length} findings were seen`] : waiting.map(({ name }) => `${name} was found`)).map(
+      (text) => `${text}, but not confirmed`,
+    ),
     ...(comparison?.gaps ?? []),
     ...describeStop({ left }),
   ];

@@ -71,8 +71,10 @@ describe('a finding that is not confirmed', () => {
   it('gives UNKNOWN, with its cause and its command in every output', () => {
     const { out, exit, files } = report({ findings: [waiting] }, '--junit a.xml --html a.html');
     expect(exit).toBe(3);
-    for (const text of [out, ...files.map(({ content }) => content)])
+    for (const text of files.map(({ content }) => content))
       for (const part of ['not confirmed: race:pay+pay:orders', 'its cause: lost update', command]) expect(text).toContain(part);
+    expect(out).toMatch(/^\nNOT CONFIRMED {2}race:pay\+pay:orders\n.*Cause: lost update.*Confirm it: npx .*\n\nUNKNOWN /s);
+    expect(out).not.toContain('FINDING');
     const json = JSON.parse(report({ findings: [waiting] }, '--json').out);
     expect(json).toMatchObject({ verdict: 'unknown', findings: [], unconfirmed: [{ name: RACE.name, cause, rerun: command, seed: null }] });
   });
@@ -84,7 +86,7 @@ describe('a finding that is not confirmed', () => {
 
   it('is listed beside a violation, and passes if it is accepted', () => {
     const { out, exit } = report({ findings: [waiting, { ...RACE, name: 'race:ship+ship:parcels', aliases: [] }] });
-    expect([exit, out]).toEqual([1, expect.stringContaining('not confirmed: race:pay+pay:orders')]);
+    expect([exit, out]).toEqual([1, expect.stringMatching(/FINDING 1.*NOT CONFIRMED {2}race:pay\+pay:orders.*VIOLATION {2}1 finding/s)]);
     expect(report({ findings: [waiting] }, '', { accept: { [RACE.name]: 'known' } }).exit).toBe(0);
   });
 });

@@ -59,13 +59,13 @@ function reportOf(check: FinishedCheck): Report {
   const { file, judged, unreplaced, isInterrupted, seconds, args, redact } = check;
   const only = args.text('only');
   const isIncomplete = judged.left.length > 0;
-  const findings = judged.findings.map((finding) =>
+  const reportOne = (finding: RealFinding): ReportedFinding =>
     reportedFinding(
       finding,
       commandWith(file, args, { only: exactNameOf(finding) }),
       checkCommand(file, args, { only: redact(exactNameOf(finding)) }),
-    ),
-  );
+    );
+  const findings = judged.findings.map(reportOne);
   const unconfirmed = judged.unconfirmed.map((each) => ({ ...each, rerun: commandWith(file, args, { only: exactNameOf(each.finding) }) }));
   return {
     ...check,
@@ -73,6 +73,7 @@ function reportOf(check: FinishedCheck): Report {
     verb: 'check',
     hasOperations: true,
     findings,
+    waiting: judged.unconfirmed.map(({ finding }) => reportOne(finding)),
     result: judged.result,
     exit: exitCodeOf(judged.result.verdict, isInterrupted && isIncomplete),
     scope: `${describeScope(judged)} on real processes, in ${seconds.toFixed(1)} s`,

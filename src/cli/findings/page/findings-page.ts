@@ -9,7 +9,7 @@ import {
   outcomeLines,
   wholeAdviceOf,
 } from '../../../services/findings/index.ts';
-import { acceptLine, type DescribedFinding, exactNameOf, headlineOf } from '../../../services/race-search/index.ts';
+import { acceptLine, type DescribedFinding, exactNameOf, headlineOf, minorReasonOf } from '../../../services/race-search/index.ts';
 import { oneLine, type PageFinding } from '../../../verdicts/report/index.ts';
 import { htmlFindings } from '../../../verdicts/report/node/index.ts';
 import type { PageRun, ReportedFinding } from '../report.ts';
@@ -49,7 +49,7 @@ function pageFindingOf(shown: ShownFinding, clean: Redactor): PageFinding {
   }));
   const cause = finding.cause === undefined ? null : { ...finding.cause, statements };
   const remedies = (finding.remedies ?? []).map((remedy) => ({ ...remedy, advice: wholeAdviceOf(remedy) }));
-  const [requests, place] = [describeRequests(finding), placeOf(shown)];
+  const [requests, place] = [[minorReasonOf(finding), describeRequests(finding)].filter(Boolean).join('. ') || null, placeOf(shown)];
   const texts = redactValue({ name, headline: headlineOf(finding), details, requests, place, cause, remedies, notes, commands }, clean);
   const explanation = redactValue(shown.explanation, clean);
   const blamed = redactValue(finding.cause?.statements ?? [], clean);

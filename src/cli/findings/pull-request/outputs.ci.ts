@@ -91,7 +91,7 @@ describe('a finding', () => {
       { ...PLAIN, name: 'race:a+a', summary: 'hunter2', remedies: [remedy('fails', 'Add an index.')] },
     ]);
     for (const text of [sarif, err, summary]) {
-      expect(text).toContain('Remedy (tried): Lock the row.');
+      expect(text).toContain('Remedy (tried, works): Lock the row.');
       expect(text).not.toMatch(/hunter2|Add an index/);
     }
   });

@@ -6,12 +6,12 @@ import { answerOf, type Trial } from '../effects/effects.ts';
 import { isNumber } from '../effects/values.ts';
 import type { Impact } from '../judge/finding.ts';
 import type { CallFailure, Objection } from '../judge/judge.ts';
-import { discrepanciesOf } from '../report/harm/discrepancies.ts';
+import { type Discrepancy, discrepanciesOf } from '../report/harm/discrepancies.ts';
 import { collisionWith } from '../report/harm/harm.ts';
 import type { Survey } from '../survey/survey.ts';
 
 /** Names of fields that hold an amount. Any other wrong number, such as a view counter, ranks as ordinary wrong data. */
-const AMOUNT = /amount|balance|credit|price|cents|total|stock|quantity|points|quota|remaining|available|fund|paid/i;
+const AMOUNT = /amount|balance|credit|price|cents|total|stock|quantity|points|quota|remaining|available|fund|paid|discount/i;
 const LOG = /(^|_)(logs?|audits?|history|activity|activities)($|_)/i;
 
 const countSuccesses = ({ outcome }: Trial): number => outcome.answers.filter(({ ok }) => ok).length;
@@ -56,5 +56,7 @@ export function impactOf(survey: Survey, conflict: Conflict): Impact {
   if (hasExtraSuccess(objection) && conflict.cycle?.opening.from.step.aggregate !== undefined) return 'amount';
   const ambient = survey.starts.recorded?.ambientEffects ?? [];
   const isSideData = ({ fact }: Line): boolean => fact.expires || LOG.test(fact.place) || ambient.some(({ place }) => place === fact.place);
-  return damaged.length > 0 && damaged.every(isSideData) ? 'other' : 'data';
+  if (damaged.length > 0 && damaged.every(isSideData)) return 'other';
+  const isCounter = ({ line, fields }: Discrepancy): boolean => line.fact.kind === 'updated' && isNumber(fields[0]?.actual);
+  return !hasExtraSuccess(objection) && damaged.length > 0 && discrepanciesOf(objection.difference).every(isCounter) ? 'counter' : 'data';
 }

@@ -4,7 +4,7 @@ import type { ComparisonFinding, FindingRequest } from '../judge/finding.ts';
 import type { Survey } from '../survey/survey.ts';
 
 /** Leaves out the query string, which may contain a token. */
-const REQUEST_LINE = /^([A-Z]+) (?:\w+:\/\/[^/\s]*)?(\/[^\s?#]{0,99})/;
+const REQUEST_LINE = /^([A-Z]+) (?:\w+:\/\/[^/\s]*)?(\/[^\s?#]*)/;
 const MOST_ROUTES = 3;
 
 /** A hand-written operation may send several requests. Names the routes that can write, or all routes if none can. */

@@ -29,7 +29,7 @@ export type FindingKind = (typeof findingKinds)[number];
  * The kinds of damage, the worst first. `amount` is a wrong amount, an exceeded limit or a wrong outside call. `data` is duplicated or
  * lost data. The last two are minor: a race that needs an empty table, and a server error for the losing request with no wrong data.
  */
-export const impacts = ['amount', 'data', 'other', 'empty-table', 'server-error'] as const;
+export const impacts = ['amount', 'data', 'counter', 'other', 'empty-table', 'server-error'] as const;
 
 export type Impact = (typeof impacts)[number];
 

@@ -186,7 +186,7 @@ function serializable(locks: ServerLocks, spans: readonly Span[]): Candidate | n
   if (!locks.serializable || spans.some(lacksTransaction)) return null;
   const { statement, errorCode } = locks.serializable;
   const starts = spans.filter(({ path }) => !path.some((step) => setsIsolationAs(step, statement))).map(fromStartOfTransaction);
-  const advice = `Make the transaction serializable before ${listOf(starts.map(({ path, from }) => mentionIn(path, from)))}.`;
+  const advice = `Make the transaction that begins with ${listOf(starts.map(({ path, from }) => mentionIn(path, from)))} serializable.`;
   const means: Means = { call: { level: 'serializable' } };
   const sections = starts.map((span) => sectionOf(span, [statement], []));
   const text = { kind: 'serializable', advice, means, followUp: retryAfter(`error ${errorCode}`), code: [statement] };

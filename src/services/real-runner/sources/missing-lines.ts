@@ -46,5 +46,5 @@ export function explainMissingLines(instances: readonly Instance[], services: re
   )?.sources.libraryProblem;
   return problem
     ? `Source lines are missing, because PHP, Ruby and Java need Lightcone's C library, and ${problem}.`
-    : 'Source lines are missing, because Lightcone cannot trace this language or driver back to your code. Search your code for the statement.';
+    : 'Source lines are missing where Lightcone could not trace a statement back to your code. Search your code for that statement.';
 }

@@ -31,7 +31,9 @@ it.each<[string, Files, string, string | undefined]>([
   ['an import of one of them', { 'api.ts': "from 'drizzle-orm'", 'package.json': '"knex" "drizzle-orm"' }, LOWER_CASE, 'Drizzle'],
   ['Knex beside a builder without calls', { 'api.ts': '', 'package.json': '"knex" "kysely"' }, LOWER_CASE, undefined],
   ['Mongoose beside a statement of SQL', { 'api.ts': "from 'mongoose'" }, LOWER_CASE, undefined],
-])('a framework is named only if detection is unambiguous, given %s', (_, files, query, name) => expect(detect(files, query)?.name).toBe(name));
+])('a framework is named only if detection is unambiguous, given %s', (_, files, query, name) =>
+  expect(detect(files, query)?.name).toBe(name),
+);
 
 it.each([
   ['postgres', 'In Prisma, use createMany() with skipDuplicates: true.'],

@@ -18,6 +18,8 @@ const SCHEMA = `
   CREATE TABLE sites (name text);
   CREATE TABLE tags (name text);
   CREATE TABLE bills (number text);
+  CREATE TABLE posts AS SELECT 1 AS id, 0 AS likes;
+  ALTER TABLE posts ADD PRIMARY KEY (id);
   CREATE TABLE seats (taken bool);
   CREATE TABLE cards (id int PRIMARY KEY, balance int, ${NOTES.map((name) => `${name} text`)});
   INSERT INTO cards (id, balance) VALUES (1, 100)`;
@@ -25,6 +27,7 @@ const CLIENT = `const db = new (await import(${JSON.stringify(import.meta.resolv
   const first = async (sql) => (await db.query(sql)).rows[0];`;
 const REFUSE = 'return void (response.statusCode = 409);';
 const ROUTES = {
+  like: `await db.query('UPDATE posts SET likes = $1', [(await first('SELECT likes FROM posts')).likes + 1]);`,
   signup: `if (await first("SELECT 1 FROM users WHERE email = 'ann'")) ${REFUSE}
     await db.query("INSERT INTO users VALUES ('ann')").catch(() => { response.statusCode = 500; });`,
   hire: `await db.query('INSERT INTO staff VALUES ($1)', [(await first('SELECT count(*) FROM staff')).count === '0']);`,
@@ -47,9 +50,10 @@ it('wrong amounts and exceeded limits are listed first, and minor findings last'
   await compareWithSerialRuns(program, { nodes: 1, faults: [], keepGoing: true, quick: true, onFinding: list.add.bind(list) });
 
   const ranked = list.sorted.map((finding) => `${Object(finding).impact} ${Object(finding).requests[0].route}`);
-  expect([ranked.slice(0, 2).sort(), ranked.slice(2, 4).sort(), ranked.slice(4, 6).sort(), ...ranked.slice(6)]).toEqual([
+  expect([ranked.slice(0, 2).sort(), ranked.slice(2, 4).sort(), ranked[4], ranked.slice(5, 7).sort(), ...ranked.slice(7)]).toEqual([
     ['amount POST /v1/book', 'amount POST /v1/pay'],
     ['data POST /v1/bill', 'data POST /v1/tag'],
+    'counter POST /v1/like',
     ['empty-table POST /v1/hire', 'empty-table POST /v1/install'],
     'server-error POST /v1/signup',
   ]);
