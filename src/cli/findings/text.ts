@@ -17,7 +17,7 @@ import { findingLines, type Layout, minorLine, runSection, terminalLayout } from
 import type { Report, ReportedFinding, Summary } from './report.ts';
 
 const INDENT = '  ';
-/** Above this many findings, only the first shows the statement below each line of code, and review items are only counted. */
+/** Above this many findings, only the first shows the statement below each line of code, and review items and places are only counted. */
 const MOST_WITH_STATEMENTS = 2;
 const BELOW_VERDICT = '        ';
 
@@ -87,7 +87,7 @@ function showVerdict(io: Io, report: Report, { isVerbose }: Layout): void {
   const listsReview = isVerbose || findings.length <= MOST_WITH_STATEMENTS || judged.review?.length === 0;
   io.out(`VIOLATION  ${counted(findings.length, 'finding')} after testing ${scope}${reviewCount(judged.review)}`);
   for (const line of announced.withdrawnFrom(judged)) io.out(wrapped(line, INDENT, io.width));
-  showOutcome(io, judged, INDENT, isVerbose ? 'all' : 'least');
+  showOutcome(io, judged, INDENT, isVerbose ? 'all' : findings.length > MOST_WITH_STATEMENTS ? 'least' : 'brief');
   if (isVerbose) showEngines(io, engines, INDENT);
   if (isVerbose) showNotTested(io, notTested, INDENT);
   else {

@@ -7,7 +7,7 @@ import type { RolloutCoverage, SearchOutcome } from './outcome.ts';
 import { placeLines } from './place-lines.ts';
 
 /** How many unreached places are listed per reason. The HTML page lists none here, because it has a table of all places. */
-const MOST_PLACES = { page: 0, least: 1, usual: 5, all: Number.POSITIVE_INFINITY };
+const MOST_PLACES = { page: 0, least: 0, brief: 1, usual: 5, all: Number.POSITIVE_INFINITY };
 
 export type Detail = keyof typeof MOST_PLACES;
 
@@ -50,6 +50,7 @@ export function answerLines({ asked, gone }: Pick<ComparisonResult, 'asked' | 'g
 /** Everything but the findings and the items to review. */
 export function outcomeLines(outcome: SearchOutcome, detail: Detail = 'usual'): readonly string[] {
   const { findings, unconfirmed, accepted, acceptedNotSeen, comparison, rollouts, left, error } = outcome;
+  const isShort = detail === 'least' || detail === 'brief';
   // Without findings, these are the reason of the verdict.
   const gaps = [
     ...(rollouts?.gaps ?? []).map((gap) => `note: ${gap}`),
@@ -68,11 +69,9 @@ export function outcomeLines(outcome: SearchOutcome, detail: Detail = 'usual'): 
         : [`seen in seed ${failure.seed}, but not confirmed: ${name}: ${summary}`, ...(findings.length > 0 ? [reason] : [])].join('; '),
     ),
     ...(rollouts === undefined ? [] : describeRollouts(rollouts)),
-    ...(detail === 'least' && comparison?.places?.every(({ state }) => state === 'race')
-      ? []
-      : placeLines(comparison?.places, MOST_PLACES[detail])),
-    ...(comparison === undefined || detail === 'least' ? [] : [`tried: ${describeComparison(comparison)}`]),
-    ...(comparison?.leftOut === undefined || detail === 'least' ? [] : [`--quick left out: ${comparison.leftOut}`]),
+    ...(isShort && comparison?.places?.every(({ state }) => state === 'race') ? [] : placeLines(comparison?.places, MOST_PLACES[detail])),
+    ...(comparison === undefined || isShort ? [] : [`tried: ${describeComparison(comparison)}`]),
+    ...(comparison?.leftOut === undefined || isShort ? [] : [`--quick left out: ${comparison.leftOut}`]),
     ...(comparison?.notes ?? []).map((note) => `note: ${note}`),
     ...accepted.map(({ name, reason }) => `accepted: ${name} (${reason})`),
     ...acceptedNotSeen.map((entry) => `accepted, but no longer found: ${entry}`),

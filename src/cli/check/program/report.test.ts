@@ -135,6 +135,13 @@ describe('the list of places', () => {
     expect(out).not.toContain('rename');
   });
 
+  it('has one piece of advice beside a finding, and is only counted beside three', () => {
+    const findings = [1, 2, 3].map((i) => ({ ...RACE, name: `${RACE.name}${i}`, aliases: [] }));
+    const advice = 'Not reached: POST /pay at teams.py:0 and 6 more. To test that, record a second account.';
+    expect(report({ places, findings: findings.slice(0, 1) }).out).toContain(advice);
+    expect(report({ places, findings }).out).toMatch(/7 not reached\n {2}--verbose/);
+  });
+
   it.each([[[]], [[RACE]]])('is printed in full with --verbose', (findings) => {
     const out = words(report({ places, findings }, '--verbose').out);
     for (const line of ['teams.py:6', `has the race ${RACE.name} - pay`, 'without a race - rename and 1 more: the read `SELECT 1 <b>`'])
