@@ -2,7 +2,6 @@
 
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
-import { isDeepStrictEqual } from 'node:util';
 import { LightconeError } from '../../base/core/index.ts';
 import { COPY_MANIFEST, createRedactor, envFilesAround, PRIVATE_FOLDER } from '../../services/definition/index.ts';
 import {
@@ -134,10 +133,11 @@ export async function writeDefinition(args: Arguments, io: Io, copy: MadeCopy | 
   const { failure, origins, hasTables } = exploration;
   const hasOwnData = draft.sqlite !== undefined && backend.sqlite.ownFiles.some(isUntracked);
   writeFiles('.', { [DEFINITION]: sourceOf(withCopy(fields, copy), origins, hasOwnData) }, io);
+  const isAsFirstAttempt = String(describeBackend(draft, backend)) === String(describeBackend(firstBackendDraft(backend), backend));
   io.out(
     redact(
       [
-        ...describeBackend(draft, backend, draft.folder === '.' && isDeepStrictEqual(draft, firstBackendDraft(backend))),
+        ...describeBackend(draft, backend, draft.folder === '.' && isAsFirstAttempt),
         ...describeDoubts(exploration),
         ...(hasTables
           ? []
