@@ -10,7 +10,7 @@ export function wrap(first: string, text: string, indent: string, width: number)
 }
 
 export const cutTo = (line: string, width: number): string =>
-  line.length <= width ? line : `${line.slice(0, width - 3).replace(/[\ud800-\udbff]$/, '')}...`;
+  line.length <= width ? line : `${line.slice(0, width - 3).replace(/[\ud800-\udbff]$|\.{3}$/, '')}...`;
 
 /** At most `most` lines. The last ends with an ellipsis if any are left out. */
 export function firstLines(lines: readonly string[], most: number, width: number): readonly string[] {

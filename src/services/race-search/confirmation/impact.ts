@@ -29,7 +29,8 @@ const hasWrongAmount = (difference: Difference): boolean =>
 /** Whether the request got a duplicate key, or would have been refused anyway. Deadlocks and locked databases do not count. */
 function isErrorOfLoser({ trial, order }: Objection, failure: CallFailure): boolean {
   if (failure.kind === 'a failed statement') return collisionWith(trial, failure.errorCode) === 'a duplicate key';
-  return failure.kind === 'a duplicate key' || (failure.kind === 'server-error' && answerOf(order, failure.id)?.ok === false);
+  if (failure.kind !== 'server-error') return failure.kind === 'a duplicate key';
+  return answerOf(order, failure.id)?.ok === false || trial.outcome.steps.some(({ collision }) => collision === 'a duplicate key');
 }
 
 /** Whether the request fills a table that it found empty, and no request deletes from that table. Such a race can happen only once. */
