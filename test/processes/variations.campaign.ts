@@ -409,7 +409,7 @@ describe.skipIf(whyNoFence() !== null)('an ordinary recording', { timeout: 300_0
   });
 
   it.each([
-    ['a limit, beside a counter in the table of the new rows', tree(1), /^grow: SELECT size FROM nodes.*rows imitating 1024/],
+    ['a limit, beside a counter in the table of the new rows', tree(1), /^grow: SELECT size FROM nodes.*the data of 1,0\d\d requests/],
     ['a limit, where a call on made rows changes too much', tree('CASE WHEN $1 > 100 THEN 10001 ELSE 1 END'), /^grow: .*may guard a limit/],
     [
       'a second user',

@@ -89,7 +89,7 @@ function shortLines(finding: DescribedFinding, run: RunLines, { width, isCompact
   const needsRun = (cause?.statements.length ?? 0) === 0;
   const filled = needsRun ? details.filter((detail) => detail.trim() !== '' && fault?.includes(detail) !== true) : [];
   const text = [
-    ...paragraph(harm, HARM_LINES),
+    ...paragraph([minorReasonOf(finding), harm].filter(Boolean).join('. '), HARM_LINES),
     ...(otherHarm === undefined ? [] : paragraph(`The same race also causes: ${otherHarm}`, 2)),
     ...(fault === undefined ? [] : paragraph(fault, 2)),
     ...firstLines(

@@ -3,7 +3,7 @@ import { groupBy } from '../../base/core/index.ts';
 import { plural } from '../../verdicts/report/index.ts';
 import type { Place } from '../race-search/index.ts';
 
-const STATES = { race: 'with a race', tried: 'tried without a race', 'not-reached': 'not reached' } as const;
+const STATES = { race: 'in the findings', tried: 'tried without a race', 'not-reached': 'not reached' } as const;
 const KINDS = { read: 'the read', 'lock-order': 'the first lock', 'half-done': 'the half-done work after the write' } as const;
 
 /** Such as `pay (POST /pay): the read at shop.py:17`. */

@@ -127,7 +127,7 @@ describe('the list of places', () => {
 
   it('is summarized in the terminal, with the reason and the first places that were not reached', () => {
     const out = words(report({ places }).out);
-    expect(out).toContain('9 places where a race is possible: 1 with a race, 1 tried without a race, 7 not reached');
+    expect(out).toContain('9 places where a race is possible: 1 in the findings, 1 tried without a race, 7 not reached');
     expect(out).toContain(
       'because it needs a second user. To reach it, record a second account - invite (POST /pay): the read at teams.py:0',
     );
@@ -367,7 +367,7 @@ describe('a finding with a cause and remedies', () => {
 
   it('is shown with its steps if it is minor but the only finding', () => {
     const { out, exit } = report({ findings: many(1, { impact: 'server-error' }) });
-    expect([exit, out]).toEqual([1, expect.stringContaining('2. second request')]);
+    expect([exit, out]).toEqual([1, expect.stringMatching(/Minor, no wrong data.*2\. second request/s)]);
   });
 
   it('advises handling a duplicate key, and no lock, if only the response is wrong', () => {

@@ -74,7 +74,7 @@ function conditionalUpdate(terms: Terms): Suggestion {
   if (harmful.accesses.some(({ action }) => action === 'insert') || isConditional(harmful)) return sharedLock(terms);
   const { words, guardAppend } = remediesOf(harmful.peer);
   const [example = ''] = columnWritesOf(harmful).flatMap((write) => (hasDuplicate(terms, write.column) && guardAppend?.(write)) || []);
-  const advice = `Move the condition that is checked after ${earlier} into the ${words.filter} of ${later}, and refuse if nothing was changed.`;
+  const advice = `Move the condition that is checked after ${earlier} into the ${words.filter} of ${later}, and refuse or retry if nothing was changed.`;
   return ['conditional-update', `${advice}${claimFirst(terms)}${example && ` ${example}`}`, 'condition'];
 }
 
@@ -262,6 +262,6 @@ export function suggestionFor(diagnosis: Diagnosis, damage: readonly string[]): 
         .filter((name) => !TIMESTAMP.test(name))
         .slice(0, 3)
         .join(' and ') ||
-      `the new value of ${subject}`,
+      `the new values in ${subject}`,
   });
 }

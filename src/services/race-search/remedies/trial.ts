@@ -231,7 +231,8 @@ export class RemedyTrial {
   #describeHandling(): string {
     const { kind, harmful } = this.#advice.diagnosis;
     const errors = [...this.#loserErrors].filter((error, _, all) => error !== 'an error' || all.length === 1).join(' or ');
-    if (this.#loserErrors.has(`error ${serializationCodeOf(harmful)}`)) return retryAfter(errors);
+    const failure = `error ${serializationCodeOf(harmful)}`;
+    if (this.#loserErrors.has(failure)) return retryAfter(failure);
     const reaction = kind === 'duplicate number' ? 'retry with a new number' : 'send your usual response for that case';
     return `The later write then fails with ${errors}: catch it, ${harmful?.isInTransaction === true ? 'roll back, ' : ''}and ${reaction}.`;
   }

@@ -25,7 +25,7 @@ it('a stock that is compared with exactly zero is not overshot', async () => {
 
 it('a limit that is not reached is named with its statement and the distance', async () => {
   const { places, notTested } = await new ModelRunner({ book: bookUpTo(1e6) }).compare({ quick: true });
-  const reason = 'it may guard a limit, which 26 calls and rows imitating 16384 calls did not reach';
+  const reason = 'it may guard a limit, which the data of 16,410 requests did not reach';
   expect(places).toMatchObject([{ operations: ['book'], statement: expect.stringContaining('SELECT seats'), obstacle: { reason } }]);
   expect(notTested).toEqual(['1 place of book that the search did not reach']);
 });

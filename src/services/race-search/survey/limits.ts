@@ -80,7 +80,7 @@ const nameLimit = (reads: readonly ChangedRead[], obstacle: Obstacle): Partial<P
 });
 
 const distantLimit = (calls: number, times: number): Obstacle => ({
-  reason: `it may guard a limit, which ${plural(calls, 'call')}${times > 0 ? ` and rows imitating ${times} calls` : ''} did not reach`,
+  reason: `it may guard a limit, which the data of ${plural(calls + times, 'request')} did not reach`,
   action: 'if there is such a limit, lower it in `setup` or `env`',
 });
 

@@ -50,5 +50,5 @@ export const remedies: StoreRemedies = {
       ? ['transaction', `Let ${otherOperation} commit all its writes together.`]
       : ['single-read', `Get the data of ${earlier} and ${later} in one transaction with the read concern "snapshot".`],
   guardAppend: ({ operator, column }) =>
-    operator === '$push' ? `Against a duplicate, that is { "${column}": { $ne: value } }, with "${column}.KEY" for subdocuments.` : null,
+    operator === '$push' ? `To prevent the duplicate, add { "${column}": { $ne: value } } ("${column}.KEY" for subdocuments).` : null,
 };
