@@ -63,7 +63,7 @@ const sqlCalls = (lock: string, compute: string, isolation: string, statement: s
 
 // biome-ignore format: a table
 export const SERVICES: readonly Service[] = [
-  inPython('Django', 'postgres', sqlCalls('.select_for_update()', 'F(', 'cursor().execute(', 'cursor().execute(', 'ignore_conflicts=True')),
+  inPython('Django', 'postgres', sqlCalls('.select_for_update()', 'F(', 'cursor().execute(', 'cursor().execute(', 'get_or_create(')),
   inPython('Django', 'sqlite', { immediate: '"transaction_mode": "IMMEDIATE"' }),
   inPython('SQLAlchemy', 'postgres',
     sqlCalls('.with_for_update()', 'Item.stock - 1', '{"isolation_level": "SERIALIZABLE"}', 'execute(text(', '.on_conflict_do_nothing()')),

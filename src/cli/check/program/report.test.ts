@@ -185,6 +185,12 @@ describe('a finding that was announced during the search', () => {
     expect(out).toMatch(/accept: \{ 'race:pay\+pay:orders:status'.*\n {2}Check your fix: .*orders:status/);
   });
 
+  it('is not withdrawn, or announced again, if it was dropped and found anew', () => {
+    const again = { ...first, causeId: 'cause 1' };
+    const { earlyOut, out } = report({ findings: [again] }, '', { early: [{ ...first, isUnconfirmed: true }, again] });
+    expect([earlyOut.match(/^found/gm)?.length, /not confirmed/.test(out)]).toEqual([1, false]);
+  });
+
   it('is withdrawn if a later name of it is accepted', () => {
     const { out, exit } = report({ findings: [{ ...first, aliases: ['race:a+b'] }] }, '', {
       early: [first],

@@ -2,7 +2,7 @@
 import { hasKeys, outlineOfStep } from '../../stores/index.ts';
 import type { Conflict } from '../causes/conflicts.ts';
 import type { Difference, Line } from '../effects/difference.ts';
-import { answerOf, type Trial } from '../effects/effects.ts';
+import type { Trial } from '../effects/effects.ts';
 import { isNumber } from '../effects/values.ts';
 import type { Impact } from '../judge/finding.ts';
 import type { CallFailure, Objection } from '../judge/judge.ts';
@@ -30,7 +30,8 @@ const hasWrongAmount = (difference: Difference): boolean =>
 function isErrorOfLoser({ trial, order }: Objection, failure: CallFailure): boolean {
   if (failure.kind === 'a failed statement') return collisionWith(trial, failure.errorCode) === 'a duplicate key';
   if (failure.kind !== 'server-error') return failure.kind === 'a duplicate key';
-  return answerOf(order, failure.id)?.ok === false || trial.outcome.steps.some(({ collision }) => collision === 'a duplicate key');
+  const isRefusedAnyway = countSuccesses(order) <= countSuccesses(trial);
+  return isRefusedAnyway || trial.outcome.steps.some(({ collision }) => collision === 'a duplicate key');
 }
 
 /** Whether the request fills a table that it found empty, and no request deletes from that table. Such a race can happen only once. */

@@ -94,7 +94,9 @@ function atomicUpdate(terms: Terms): Suggestion {
 }
 
 /** Returns null unless the blamed write itself failed with a duplicate key. */
-function duplicateKey({ objection: { trial, order }, earlier, later, first, harmful }: Terms): Suggestion | null {
+function duplicateKey(terms: Terms): Suggestion | null {
+  const { earlier, later, first, harmful } = terms;
+  const { trial, order } = terms.objection;
   const usesIn = ({ outcome }: typeof trial) => outcome.steps.filter((step) => harmful && isSameStatement(harmful, step));
   // SQLite's errors have no `collision`.
   const failed = usesIn(trial).find(
@@ -113,7 +115,7 @@ function duplicateKey({ objection: { trial, order }, earlier, later, first, harm
     return ['upsert', `${caught} Use ${words.upsert}, or a savepoint.`, 'upsert'];
   if (!aborts && trial.outcome.answers.every(({ status }) => status !== null && status < 500))
     return ['upsert', `The code already handles the duplicate key of ${later}. After that error, ${onward}.`];
-  return ['upsert', `Use ${words.upsert} for ${later}. If the row already exists, ${onward}.`, 'upsert'];
+  return ['upsert', `Use ${words.upsert} for ${later}. If the row already exists, ${onward}.${claimFirst(terms)}`, 'upsert'];
 }
 
 function guardedInsert({ earlier, later, first, harmful }: Terms): Suggestion {
@@ -225,6 +227,8 @@ function avoidDeadlock({ first, harmful, earlier, later }: Terms): Suggestion {
       'upsert',
       `When ${earlier} finds no row, it locks the gap that ${later} needs. Use one upsert, run the transaction at READ COMMITTED, or retry it after a deadlock.`,
     ];
+  if (first?.accesses.some(({ lock, name }) => lock?.mode === 'shared' && harmful?.accesses.some((wanted) => wanted.name === name)))
+    return ['row-lock', `Both requests share the lock of ${earlier}, and then wait for each other. Use FOR UPDATE there.`];
   const statements = first === undefined || later === earlier ? later : `${earlier} and ${later}`;
   return ['sorted-rows', `Let every request lock the rows of ${statements} in the same order: by table, and then sorted by key.`];
 }

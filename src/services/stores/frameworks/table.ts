@@ -30,7 +30,7 @@ export const FRAMEWORKS: readonly Framework[] = [
     transaction: 'transaction.atomic()', lock: 'add .select_for_update()', statement: 'send the SQL with connection.cursor().execute()',
     index: 'add a UniqueConstraint to Meta.constraints', migration: 'use migrations.RunSQL()',
     immediate: `set "transaction_mode": "IMMEDIATE" in the database's OPTIONS (since 5.1)`,
-    compute: 'use F()', condition: 'check the count from .filter(...).update()', upsert: 'use bulk_create(ignore_conflicts=True)' },
+    compute: 'use F()', condition: 'check the count from .filter(...).update()', upsert: 'use get_or_create()' },
   { name: 'SQLAlchemy', language: 'python', sign: /sqlalchemy|sqlmodel/i, query: /\bSELECT .* \nFROM /,
     transaction: 'one session.begin()', lock: 'add .with_for_update(), or use get(..., with_for_update=True)',
     statement: 'send the SQL with session.execute(text(...))',
@@ -81,7 +81,7 @@ export const FRAMEWORKS: readonly Framework[] = [
     compute: 'use .increment()', condition: 'check the count from .where(...).update()', upsert: 'add .onConflict().ignore()' },
   { name: 'Mongoose', language: 'javascript', sign: /mongoose/i, transaction: 'connection.transaction(), and pass its session to each call',
     index: 'pass its fields and options to schema.index()', migration: 'pass its fields and options to schema.index()',
-    compute: 'use updateOne()', condition: 'check matchedCount in the result of updateOne()', upsert: 'use findOneAndUpdate()' },
+    compute: 'pass an operator such as $inc to updateOne()', condition: 'check matchedCount in the result of updateOne()', upsert: 'use findOneAndUpdate()' },
   { name: 'Hibernate', language: 'java', sign: /hibernate|data.jpa/, query: /\bselect .* from \S+ \w+\d_\d*\b/,
     transaction: 'one transaction (@Transactional)', lock: 'read with LockModeType.PESSIMISTIC_WRITE',
     statement: 'send the SQL with createNativeQuery()', isolation: (level) =>

@@ -81,7 +81,7 @@ def tag():
 
 def tag_upsert():
     if not Tag.objects.filter(name='new').exists():
-        Tag.objects.bulk_create([Tag(name='new')], ignore_conflicts=True)
+        Tag.objects.get_or_create(name='new')
 
 
 serve(globals(), lambda: connection.close())

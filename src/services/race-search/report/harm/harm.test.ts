@@ -99,3 +99,13 @@ describe('an overlap with an error and wrong data', () => {
     expect(harmWith(steps, { status: 500 })).toBe(`${error}, and users gets 1 new row instead of 2, with email = "ann"`);
   });
 });
+
+it('a server error is compared with the refusal of an equal request, whichever request comes first', () => {
+  const experiment = { prefix: [], calls: [1, 2].map((id) => ({ id, operation: 'join' })), schedule: { kind: 'overlap' } };
+  const trialOf = (...statuses: number[]) => ({
+    experiment,
+    outcome: { hit: null, steps: [], answers: statuses.map((status, i) => ({ id: i + 1, status, ok: status < 400 })) },
+  });
+  const objection = { kind: 'error', failure: { kind: 'server-error', id: 1 }, trial: trialOf(500, 201), order: trialOf(201, 409) };
+  expect(harmOf(objection as unknown as Objection)).toBe('join gets status 500 instead of 409');
+});

@@ -42,7 +42,10 @@ function harmOfFailure({ trial, order }: Objection, failure: CallFailure): strin
     return victim === undefined ? `a statement fails with ${error}, but no response status shows it` : `${describe(victim)} after ${error}`;
   }
   if (failure.kind === 'server-error') {
-    const usual = answerOf(order, failure.id);
+    // Equal requests may swap roles: the usual result is then that of the refused request.
+    const { operation } = experiment.calls.find(({ id }) => id === failure.id) ?? {};
+    const usual =
+      order.outcome.answers.find((each) => !each.ok && operationOf(order.experiment, each) === operation) ?? answerOf(order, failure.id);
     const instead = usual?.status ? ` instead of ${resultInWords(usual).replace('status ', '')}` : '';
     const code = outcome.steps.find(({ errorCode }) => order.outcome.steps.every((step) => step.errorCode !== errorCode))?.errorCode;
     return describe(answerOf(trial, failure.id) as Answer) + instead + (code === undefined ? '' : ` after ${errorInWords(trial, code)}`);
