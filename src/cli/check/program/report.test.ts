@@ -187,7 +187,8 @@ describe('a finding that was announced during the search', () => {
 
   it('is not withdrawn, or announced again, if it was dropped and found anew', () => {
     const again = { ...first, causeId: 'cause 1' };
-    const { earlyOut, out } = report({ findings: [again] }, '', { early: [{ ...first, isUnconfirmed: true }, again] });
+    const dropped = { ...first, isUnconfirmed: true };
+    const { earlyOut, out } = report({ findings: [again] }, '', { early: [dropped, again] });
     expect([earlyOut.match(/^found/gm)?.length, /not confirmed/.test(out)]).toEqual([1, false]);
   });
 
