@@ -443,7 +443,7 @@ const blindOfUpgradesOrRedelivery: readonly Entry[] = [
     report: 'https://github.com/stripe/sync-engine/pull/177',
     summary: 'A webhook that arrives after a newer one overwrites the newer data.',
     // With `atLeastOnce` the comparison runs before `check` does.
-    reason: /an older event overwrote a newer one|products.* instead of "Final.*delivered again/,
+    reason: /an older event overwrote a newer one|delivered once: stripe.products has name = Final/,
     withoutCheck: /^redelivery:webhook.*products/s,
   },
 ];

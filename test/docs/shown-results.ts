@@ -49,7 +49,7 @@ export const shownResults: { readonly [command: string]: ShownResult } = {
   // Simulated programs. They take longest, and so they start first.
   'simulate ./examples/checkout/no-check.mjs': {
     code: 1,
-    prints: /^ +order 1 is charged twice \(POST payments.example\/charges\)$/m,
+    prints: /^ +Two requests POST \/orders\/1\/checkout overlap \(check-then-act\): order 1 is charged twice/m,
     ci: '--seeds 1',
     all: '--seeds 1',
   },

@@ -123,7 +123,7 @@ if (isFree) await sql('UPDATE stock SET amount = $1', [request.url.slice(1)]);
 response.writeHead(303, { location: isFree ? '/thanks' : '/sorry' });`;
     const operations = { book: ({ url, id }: { url: string; id: number }) => fetch(`${url}/${id}`, { method: 'POST' }) };
     const { findings } = await search(shopWith(service(handler), { operations }), { keepGoing: false });
-    expect(findings.map(({ summary }) => summary)).toEqual([expect.stringMatching(/thanks.*instead of.*sorry/)]);
+    expect(findings.map(({ summary }) => summary)).toEqual([expect.stringMatching(/sorry.*thanks/)]);
   });
 
   it('a comment of sqlcommenter names the source of a statement', async () => {

@@ -13,6 +13,7 @@ afterAll(() => rmSync(folder, { recursive: true, force: true }));
 const read = (name: string): string => readFileSync(join(folder, name), 'utf8');
 
 const NAME = 'race:add+add:total';
+const SUMMARY = 'one after the other: a later total gets 2; overlapping: 1';
 const HARM = 'the answer to a later total is 1 instead of 2';
 const LOOP = 'for (;;);';
 
@@ -68,7 +69,7 @@ it('a run that is stuck leaves the finding in JSON and in each file, and the sav
   const files = '--json --junit a.xml --html a.html --save a.json';
   const { code, out, err } = await start('stuck', LOOP, files, { LIGHTCONE_STUCK_SECONDS: '5' }).ended;
   expect([code, err]).toEqual([1, expect.stringContaining('LC_STUCK: seed 1 made no progress')]);
-  expect(JSON.parse(out)).toMatchObject({ verdict: 'violation', findings: [{ summary: HARM }], left: [expect.any(String)] });
+  expect(JSON.parse(out)).toMatchObject({ verdict: 'violation', findings: [{ summary: SUMMARY }], left: [expect.any(String)] });
   expect(read('a.xml')).toContain('failures="1" errors="1"');
   expect(readRuns(read('a.html')).join()).toContain(HARM);
   const repeated = await commandIn(folder).lightcone('simulate ./stuck.mjs --scenario a.json');

@@ -136,7 +136,7 @@ export interface Oracle<Objection> {
 }
 
 /** A request fails under the fault, and succeeds without it. `name` and `place` become parts of the finding's name. */
-export type FaultFailure = { readonly [part in 'name' | 'place' | 'harm']: string };
+export type FaultFailure = { readonly [part in 'name' | 'place' | 'summary' | 'harm']: string };
 
 /** The steps of a call without the fault: all (`path`), those up to the step that the fault hit (`before`), and the rest. */
 export interface BlameableSteps extends Readonly<Record<'path' | 'before' | 'after', readonly ServiceStep[]>> {

@@ -36,9 +36,9 @@ export const lag: CallFault<RetrySchedule> = {
     const alone = yield* oracle.run(oracle.serialRun([{ id: answer.id }]));
     if (alone.outcome.answers.at(-1)?.ok !== true || asksToTryAgain(answer.status)) return null;
     if (!answer.ok) {
-      const body = answer.body === null ? '' : ` ${oneLine(JSON.stringify(answer.body), LONGEST_BODY)}`;
-      const harm = `${trial.experiment.calls[0]?.operation} gets ${resultInWords(answer)}${body}`;
-      return oracle.fail(alone, { name: 'lag', place: '', harm });
+      const summary = `it gets ${answer.status ?? answer.error} ${oneLine(JSON.stringify(answer.body ?? null), LONGEST_BODY)}`;
+      const harm = `${trial.experiment.calls[0]?.operation} gets ${resultInWords(answer)}`;
+      return oracle.fail(alone, { name: 'lag', place: '', summary, harm });
     }
     // The answer to a write may hold stale extras, and one that falls back to the primary may say so.
     const hasReadBack = answer.requests.length > 1 && steps.findLast((step) => !step.isBackground)?.isOnReplica === true;

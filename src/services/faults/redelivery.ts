@@ -34,7 +34,8 @@ export const redelivery: CallFault<RedeliverySchedule> = {
     if (objection !== null || (status ?? 500) < 500 || outcome.crashes.length > 0) return objection;
     const result = resultInWords({ status, error: null });
     const place = status === null ? 'no-answer' : `status-${status}`;
-    return oracle.fail(once, { name: 'repetition', place, harm: `the sender keeps getting ${result}` });
+    const summary = `it keeps getting ${result}, so its sender never stops retrying`;
+    return oracle.fail(once, { name: 'repetition', place, summary, harm: `the sender keeps getting ${result}` });
   },
   diagnose: ({ path, repeated, isWrite }) => ({ kind: 'repeated delivery', first: undefined, harmful: repeated ?? path.find(isWrite) }),
   circumstance: ({ experiment }) => `a request of ${experiment.calls[0]?.operation} is delivered again`,

@@ -42,7 +42,7 @@ const RACE: RealFinding = {
   name: 'race:spend+spend:purses',
   kind: 'race',
   harm: 'purses row 12 loses an update: coins is 70 instead of 40',
-  summary: 'purses has coins = 70 instead of 40, with api_token = mk7Hq2Zr9',
+  summary: 'one after the other: purses has coins = 40, api_token = mk7Hq2Zr9; overlapping: coins = 70',
   details: [
     '  purses row 12: coins = 70 instead of 40, api_token = "mk7Hq2Zr9" instead of "mk8Lc1Vn6"',
     `spend waits for the answer to ${READ}, while another spend runs.`,
@@ -88,7 +88,7 @@ it.each([
   ['the key purse:12', 'the key purse:12'],
 ])('the key in %s is not damaged, and is shown as %s', (subject, shown) => {
   const [harm, details] = [`${subject} loses an update`, [`  ${subject}: coins = 70 instead of 40`]];
-  const [finding] = hideIn({ findings: [{ ...RACE, harm, details, summary: harm }] }).findings;
+  const [finding] = hideIn({ findings: [{ ...RACE, harm, details, summary: 'purses has settings = private' }] }).findings;
   expect(finding).toMatchObject({ harm: `${shown} loses an update`, details: [`  ${shown}: coins = 70 instead of 40`] });
   expect(JSON.stringify(finding)).not.toMatch(/ann@|private|4111/);
 });

@@ -65,7 +65,9 @@ function hideInFinding(finding: RealFinding): RealFinding {
   const hide = (text: string): string =>
     replacements.reduce((result, [statement, hidden]) => result.replaceAll(statement, () => hidden), text);
   const hidden = redactValue(finding, (text) => (kept.has(text) ? text : hide(text)));
-  const { details, harm, summary, otherHarm } = hidden;
+  // The summary shows the start of a long value, and the headline only the part that differs.
+  const { details, harm, otherHarm } = hidden;
+  const summary = harm ?? hidden.summary;
   const sentences = { summary, details, ...(harm && { harm }), ...(otherHarm && { otherHarm }) };
   return { ...hidden, ...redactValue(sentences, (text) => hideCredentials(hideQuoted(text, shown))) };
 }

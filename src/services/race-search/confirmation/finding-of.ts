@@ -7,7 +7,7 @@ import type { Confirmation } from '../judge/examiner.ts';
 import { type ComparisonFinding, kindOf, nameOf, placeOf } from '../judge/finding.ts';
 import type { Objection } from '../judge/judge.ts';
 import { harmOf } from '../report/harm/harm.ts';
-import { detailsOf } from '../report/words.ts';
+import { describe } from '../report/words.ts';
 import { identifiersIn } from './identifiers.ts';
 
 /** Without a cycle, the description begins with data that the run has read or updated. A table that it only appends to is a consequence. */
@@ -22,16 +22,16 @@ function withFocus(objection: Objection): Objection {
 /** `notes` follow the details. */
 export function findingOf({ objection: named, runId, repeats }: Confirmation, timing: Timing, notes: readonly string[]): ComparisonFinding {
   const objection = withFocus(named);
-  const harm = harmOf(objection);
+  const { summary, details } = describe(objection, timing);
   const { experiment, outcome } = objection.trial;
   const deadlockTables = deadlockTablesIn(outcome);
   const damaged = objection.kind === 'effects' && nameOfFact(leadingFact(objection.difference));
   return {
     name: nameOf(named),
     kind: kindOf(objection),
-    summary: harm,
-    harm,
-    details: [...detailsOf(objection, timing), ...notes],
+    summary,
+    harm: harmOf(objection),
+    details: [...details, ...notes],
     ...(deadlockTables.length > 0 && { deadlockTables }),
     identifiers: identifiersIn([objection.trial, objection.order]),
     evidence: { experiment, outcome, serial: objection.order, runId, ...(damaged && { damaged }), ...(repeats && { repeats }) },

@@ -1,13 +1,22 @@
-/** The details of a finding: the rows that differ, the order of the requests, and their answers. */
+/** Describes an objection as a bug report would: what was expected, what happened, and the rows that differ. */
 
 import { groupBy } from '../../../base/core/index.ts';
 import { type Answer, type Experiment, resultInWords, type Timing } from '../../experiments/index.ts';
 import { type FaultWords, faultOf } from '../../faults/index.ts';
-import { operationOf, type Trial } from '../effects/effects.ts';
+import { contrast } from '../effects/difference-words.ts';
+import { answerOf, operationOf, type Trial } from '../effects/effects.ts';
+import { leavesOf } from '../effects/values.ts';
 import { deadlockIn } from '../judge/deadlocks.ts';
+import { placeOf } from '../judge/finding.ts';
 import type { Objection } from '../judge/judge.ts';
+import { lockFailureIn } from '../judge/locked-database.ts';
 import { discrepancyLines } from './harm/discrepancy-lines.ts';
 import { describeVariations } from './variation-words.ts';
+
+export interface Description {
+  readonly summary: string;
+  readonly details: readonly string[];
+}
 
 const resultOf = (answer: Answer): string => (answer.status === null ? String(answer.error) : resultInWords(answer).replace('status ', ''));
 
@@ -53,12 +62,64 @@ function orderInWords({ experiment: { calls, schedule }, outcome }: Trial): stri
   return `${[first, ...others].join(' and ')} begin together.`;
 }
 
+function headline(objection: Objection, [serially, actually]: readonly [string, string]): string {
+  const { trial, order } = objection;
+  const fault = faultOf(trial.experiment);
+  if (objection.kind === 'error') {
+    const { kind } = objection.failure;
+    if (objection.failure.kind === 'fault') return `${serially}: it succeeds; ${actually}: ${objection.failure.summary}`;
+    if (objection.failure.kind === 'server-error') {
+      const failed = answerOf(trial, objection.failure.id) as Answer;
+      const usual = answerOf(order, failed.id);
+      return `${serially}: ${operationOf(trial.experiment, failed)} gets ${usual ? resultOf(usual) : 'no server error'}; ${actually}: ${resultOf(failed)}`;
+    }
+    if (kind === 'a failed statement')
+      return `${serially}: no error; ${actually}: ${objection.failure.statement} fails with ${objection.failure.errorCode}`;
+    if (kind === 'a locked database')
+      return `${serially}: no call finds the database locked; ${actually}: one fails with ${lockFailureIn(trial)?.victim.errorCode}`;
+    const hasFailure = trial.outcome.answers.some(({ ok }) => !ok) && order.outcome.answers.every(({ ok }) => ok);
+    if (kind === 'a deadlock' && !hasFailure) {
+      const victim = deadlockIn(trial.outcome);
+      return `${serially}: no deadlock; ${actually}: a deadlock ends ${victim?.text}${victim?.isBackground ? ' in background work' : ''}`;
+    }
+    const failure = kind === 'all' ? 'all fail' : `one fails after ${kind}`;
+    return `${serially}: all succeed; ${actually}: ${failure}`;
+  }
+  if (objection.kind === 'answer') {
+    const { id, difference, sharedPath, unstored } = objection.wrong;
+    const operation = trial.experiment.calls.find((call) => call.id === id)?.operation;
+    if (unstored !== undefined)
+      return `${serially}: the ${unstored.path.slice(1) || 'value'} that ${operation} gets is stored in ${unstored.place}; ${actually}: it is not`;
+    const shared = leavesOf(answerOf(trial, id)?.body ?? null, '').get(sharedPath ?? '');
+    const { serial, own } =
+      sharedPath === undefined
+        ? contrast(difference)
+        : { serial: `each ${operation} gets its own ${sharedPath.slice(1) || 'answer'}`, own: `two get ${shared}` };
+    return `${serially}: ${serial}; ${actually}: ${own}`;
+  }
+  const last = trial.outcome.answers.at(-1);
+  const stuck = fault?.effect === 'interrupts' && last?.ok === false ? `, and the retry still gets ${resultOf(last)}` : '';
+  const [successes, serialSuccesses] = [trial, order].map(({ outcome }) => outcome.answers.filter(({ ok }) => ok).length) as [
+    number,
+    number,
+  ];
+  if (objection.kind === 'effects') {
+    const surplus = !fault && successes > serialSuccesses ? `, and ${successes} calls succeed instead of ${serialSuccesses}` : '';
+    const { serial, own } = contrast(objection.difference);
+    return `${serially}: ${serial}; ${actually}: ${own}${stuck}${surplus}`;
+  }
+  const place = placeOf(objection);
+  if (stuck !== '') return `${serially}: it succeeds; ${actually}: it fails${stuck}`;
+  const same = place === '' ? '' : `, with the same effect on ${place}`;
+  return `${serially}: ${serialSuccesses} acknowledged; ${actually}: ${successes === serialSuccesses ? 'another one' : successes}${same}`;
+}
+
 function describeOverlap(trial: Trial): FaultWords {
   const reference = trial.experiment.calls.length === 1 ? 'an undisturbed call' : 'one call after the other';
   return { sides: ['one after the other', 'overlapping'], reference, events: [orderInWords(trial)] };
 }
 
-export function detailsOf(objection: Objection, timing: Timing): readonly string[] {
+export function describe(objection: Objection, timing: Timing): Description {
   const { trial, order } = objection;
   const fault = faultOf(trial.experiment);
   const words = fault?.describe(trial, order.experiment.schedule, timing) ?? describeOverlap(trial);
@@ -72,5 +133,6 @@ export function detailsOf(objection: Objection, timing: Timing): readonly string
     ...(own === serial ? [`Answers, in both runs: ${own}`] : [`Answers, ${usually}: ${serial}`, `Answers, ${actually}: ${own}`]),
   ];
   const compared = difference === null ? [] : discrepancyLines(`Compared with ${words.reference}:`, difference);
-  return [...compared, ...prefixInWords(trial.experiment), ...words.events].concat(words.answers ?? ofCalls);
+  const details = [...compared, ...prefixInWords(trial.experiment), ...words.events].concat(words.answers ?? ofCalls);
+  return { summary: headline(objection, words.sides), details };
 }

@@ -295,7 +295,7 @@ describe('the comparison in real time', () => {
     expect(findings).toEqual([]);
     expect(notTested).toContain('races in wallets.note, where serial runs also differ from each other');
     const lost = await compare({ ...wallet, losesUpdates: true }, []);
-    expect(lost.findings.map(({ summary }) => summary)).toEqual([expect.stringMatching(/balance is 10 instead of 20$/)]);
+    expect(lost.findings.map(({ summary }) => summary)).toEqual([expect.stringMatching(/balance = 10$/)]);
   });
 
   it('gives `only` no pass if its finding was seen and not confirmed', async () => {

@@ -5,7 +5,7 @@ import { differenceOfLines, type Line } from '../../effects/difference.ts';
 import { type Fact, plainFact } from '../../effects/facts.ts';
 import { leavesOf } from '../../effects/values.ts';
 import type { Objection } from '../../judge/judge.ts';
-import { detailsOf } from '../words.ts';
+import { describe as describeObjection } from '../words.ts';
 import { harmToData } from './data-harm.ts';
 import { discrepancyLines } from './discrepancy-lines.ts';
 import { harmOf } from './harm.ts';
@@ -67,7 +67,7 @@ describe('a finding with one call', () => {
     expect(harmOf(objectionOf({ kind: 'overlap' }, [200]))).toMatch(/, when background work overtakes a single request of upload$/));
 
   it('does not show a killed process as status 500', () =>
-    expect(detailsOf(objectionOf({ kind: 'retry', fault: 'kill' }, [500, 200]), {} as Timing)).toContain(
+    expect(describeObjection(objectionOf({ kind: 'retry', fault: 'kill' }, [500, 200]), {} as Timing).details).toContain(
       'Answers, interrupted: upload cut off by the kill, upload 200',
     ));
 });

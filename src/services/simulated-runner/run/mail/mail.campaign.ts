@@ -123,7 +123,7 @@ describe('the comparison', () => {
   }
 
   it('finds a mail that a race sends twice, unless mail is ignored', async () => {
-    expect(await findingsOf(RACY)).toEqual([expect.stringMatching(/^race:greet\+greet:mail a mail .*is sent twice instead of once/)]);
+    expect(await findingsOf(RACY)).toEqual(['race:greet+greet:mail one after the other: 1 mail sent; overlapping: 2']);
     expect(await findingsOf(RACY, { ignore: ['mail'] })).toEqual([]);
   });
 

@@ -88,7 +88,10 @@ it('a serialization failure that reaches the client as status 500 is a finding, 
       response.statusCode = ${status};
     }
     client.release();`;
-  expect(await compare(failingWith(500))).toMatchObject({ findings: [{ harm: 'pay gets status 500 instead of 200' }], toReview: [] });
+  expect(await compare(failingWith(500))).toMatchObject({
+    findings: [{ harm: 'pay gets status 500 instead of 200 after error 40001' }],
+    toReview: [],
+  });
   expect(await compare(failingWith(503))).toMatchObject({ names: [], toReview: ['error:pay+pay:server-error'] });
 });
 
@@ -103,7 +106,7 @@ it('a shared answer is a finding if it is a ticket number, but not if it may be 
 it('two equal requests that each pay out the whole balance are a finding', async () => {
   const { findings } = await compare(PAY_OUT);
   expect(findings.map(({ name, summary }) => [name, summary])).toEqual([
-    ['race:pay+pay:cards', '2 calls of pay succeed, but cards shows the effect of only 1'],
+    ['race:pay+pay:cards', 'one after the other: 1 acknowledged; overlapping: 2, with the same effect on cards'],
   ]);
 });
 
@@ -272,7 +275,7 @@ describe('a deadlock', () => {
     const handler = `setTimeout(() => ${work}.catch(() => db.query("INSERT INTO notes VALUES ('done')")), 1);`;
     const { findings } = await compare(handler, { operations });
     expect(findings).toMatchObject([
-      { name: 'error:down+up', summary: expect.stringMatching(/^a deadlock in \w+ aborts a statement of background work/) },
+      { name: 'error:down+up', summary: expect.stringMatching(/a deadlock ends UPDATE .* in background work/) },
     ]);
   });
 
@@ -344,7 +347,7 @@ describe('a request with several tables', () => {
       await db.query('UPDATE cards SET id = 1');
       await write('shops', 'sales', sales + 1);`;
     const { names } = await compare(handler, { operations: { pay: post('pay'), close: post('close') } });
-    expect(names).toEqual(['race:pay+pay:shops', 'race:close+pay:notes']);
+    expect(names).toEqual(['race:close+pay:notes', 'race:pay+pay:shops']);
   });
 });
 

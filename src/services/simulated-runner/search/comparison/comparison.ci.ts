@@ -41,7 +41,11 @@ describe('overlapping requests', () => {
   it('exceed a limit one call before it, and the saved run passes once the service is fixed', async () => {
     const { findings } = await compare(OVERSELLS);
     expect(findings.map(({ name, summary, details }) => [name, summary, details[2]])).toEqual([
-      ['race:buy+buy:sales', 'sales gets 2 new rows instead of 1; both requests succeed instead of 1', 'Sent beforehand: buy (2 times).'],
+      [
+        'race:buy+buy:sales',
+        'one after the other: 1 row added to sales; overlapping: 2, and 2 calls succeed instead of 1',
+        'Sent beforehand: buy (2 times).',
+      ],
     ]);
     expect(findings[0]?.cause?.statements.at(-1)).toMatchObject({
       text: expect.stringMatching(/^INSERT INTO sales/),
@@ -64,7 +68,7 @@ describe('overlapping requests', () => {
   it("lose an update in a process's memory, which a later read shows", async () => {
     const handler = `if (request.method === 'GET') return String(globalThis.n); const n = globalThis.n ?? 0; ${ASK} globalThis.n = n + 1;`;
     const { findings } = await compare(handler, { operations: { buy, total: ({ url }: OperationContext) => fetch(url) } });
-    expect(findings.map(({ summary }) => summary)).toEqual(['the answer to a later total is 1 instead of 2']);
+    expect(findings.map(({ summary }) => summary)).toEqual(['one after the other: a later total gets 2; overlapping: 1']);
   });
 });
 
@@ -76,7 +80,7 @@ it('two readers that share only a variable get the same answer', async () => {
   const { findings } = await compare(`globalThis.user = request.url; ${ASK} return globalThis.user;`, {
     operations: { ann: as('ann'), bob: as('bob') },
   });
-  expect(findings.map(({ summary }) => summary)).toEqual(['the answer to ann is "/bob" instead of "/ann"']);
+  expect(findings.map(({ summary }) => summary)).toEqual(['one after the other: ann gets /ann; overlapping: /bob']);
 });
 
 describe('a kill between two writes', () => {
@@ -85,9 +89,7 @@ describe('a kill between two writes', () => {
   it('leaves half-done work, but not within a transaction', async () => {
     const summaries = async (writes: string) =>
       (await compare(once(writes), {}, { faults: ['kill'] })).findings.map(({ summary }) => summary);
-    expect(await summaries(SELL + RECEIPT)).toEqual([
-      'receipts lacks the row with buyer = "/1", and the retry gets status 409, when buy is interrupted and retried',
-    ]);
+    expect(await summaries(SELL + RECEIPT)).toEqual(['sent twice: 1 row added to receipts; interrupted: 0, and the retry still gets 409']);
     expect(await summaries(`db.exec('BEGIN'); ${SELL + RECEIPT} db.exec('COMMIT');`)).toEqual([]);
   });
 });

@@ -38,20 +38,12 @@ async function findingsOf(read: string): Promise<readonly string[]> {
 
 describe('the comparison under replication lag', { timeout: 120_000 }, () => {
   it.each([
-    [
-      'fails',
-      "if (!(await isIn(replica))) throw new Error('no such order');",
-      /^error:order: order gets status 500 "no such order", when a replica lags/,
-    ],
-    [
-      'misses its own write',
-      'return JSON.stringify({ isFound: await isIn(replica) });',
-      /^answer:order: .* isFound = false.* replica lags/,
-    ],
+    ['fails', "if (!(await isIn(replica))) throw new Error('no such order');", /^error:order: .* lag: it gets 500 "no such order"/],
+    ['misses its own write', 'return JSON.stringify({ isFound: await isIn(replica) });', /^answer:order: .* lag: isFound = false/],
     [
       'stores a stale value',
       "await primary.query('UPDATE orders SET is_known = $2 WHERE id = $1', [id, await isIn(replica)]);",
-      /^race:order:orders: .* is_known = false.* replica lags/,
+      /^race:order:orders: .* lag: is_known = false/,
     ],
   ])('finds an operation that %s', async (_, read, finding) => {
     expect(await findingsOf(read)).toEqual([expect.stringMatching(finding)]);

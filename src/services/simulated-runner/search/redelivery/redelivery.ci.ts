@@ -49,7 +49,7 @@ it('the comparison finds an old event that overwrites a newer one, also beside a
   expect(findings.map(({ name, summary, details }) => [name, summary, details.at(-3)])).toEqual([
     [
       'redelivery:upgrade:accounts',
-      'a row of accounts has plan = "free" instead of "pro", when a request of upgrade is delivered again',
+      'delivered once: accounts has plan = pro; delivered again: plan = free',
       'Request 1 of the 2 of upgrade comes again on the same instance, after request 2.',
     ],
   ]);
