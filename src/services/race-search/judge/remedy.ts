@@ -53,7 +53,7 @@ export interface Remedy {
 /** A remedy that can be tried. */
 export interface Candidate extends Pick<Remedy, 'kind' | 'advice' | 'followUp' | 'code' | 'query'> {
   readonly patch: Patch;
-  /** Selects the framework call that applies the remedy. Absent if no framework has such a call. */
+  /** @internal Selects the framework call that applies the remedy. Absent if no framework has such a call. */
   readonly means?: Means;
   /** A sentence about what no trial can show. It follows the result if the remedy works. */
   readonly caveat?: string | undefined;

@@ -82,7 +82,13 @@ function createLocator(load: NodeJS.Require, folder: string): (site: NodeJS.Call
     const hash = site.getScriptHash ? site.getScriptHash() : '';
     if (!files.has(hash + name)) files.set(hash + name, findFile(pathOf(name), hash, site.isEval()));
     const file = files.get(hash + name);
-    return file ? { ...file, line: Number(site.getLineNumber()), column: Number(site.getColumnNumber()) } : null;
+    const raw = { line: Number(site.getLineNumber()), column: Number(site.getColumnNumber()) };
+    if (file) return { ...file, ...raw };
+    // Vitest keeps its source maps to itself, and applies them when it formats a stack. An unchanged position was not mapped.
+    const formatted = Error.prepareStackTrace ? String(Error.prepareStackTrace(new Error(), [site])) : '';
+    const [, line = raw.line, column = raw.column] = /:(\d+):(\d+)\)?$/.exec(formatted) || [];
+    const isMapped = (Number(line) !== raw.line || Number(column) !== raw.column) && formatted.includes(`${pathOf(name)}:`);
+    return isMapped ? { path: pathOf(name), line: Number(line), column: Number(column) } : null;
   };
 }
 
