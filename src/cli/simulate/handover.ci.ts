@@ -71,7 +71,7 @@ it('a run that is stuck leaves the finding in JSON and in each file, and the sav
   expect([code, err]).toEqual([1, expect.stringContaining('LC_STUCK: seed 1 made no progress')]);
   expect(JSON.parse(out)).toMatchObject({ verdict: 'violation', findings: [{ summary: SUMMARY }], left: [expect.any(String)] });
   expect(read('a.xml')).toContain('failures="1" errors="1"');
-  expect(readRuns(read('a.html')).join()).toContain(HARM);
+  expect(readRuns(read('a.html')).join()).toContain(SUMMARY);
   const repeated = await commandIn(folder).lightcone('simulate ./stuck.mjs --scenario a.json');
   expect([repeated.code, repeated.out]).toEqual([1, expect.stringContaining(HARM)]);
 });

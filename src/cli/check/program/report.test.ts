@@ -402,6 +402,7 @@ describe('a finding with a cause and remedies', () => {
 
   it('shows a remedy as not tried if the search ended before its trial', () => {
     expect(report({ findings: [pending] }, '', { early: [pending] }).out).toContain('(not tried): Add an index');
+    expect(report({ findings: [pending] }, '--verbose').out).toMatch(/\(not tried\): Add an index.*The search was cut off/s);
     const [json] = JSON.parse(report({ findings: [pending] }, '--json').out).findings;
     expect(json).toMatchObject({
       harm: tried.harm,
