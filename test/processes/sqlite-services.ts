@@ -36,15 +36,19 @@ require('node:http').createServer(async (request, response) => {
 }).listen(process.env.PORT);`,
 });
 
+type Options = { readonly remedies?: boolean; readonly nodes?: number; readonly hosts?: object };
+
 /** Also asserts that the developer's files stay as they are. */
-export async function searchOn({ command, text }: ReturnType<typeof node>, schema = '', { nodes = 1, remedies = false } = {}) {
+export async function searchOn({ command, text }: ReturnType<typeof node>, schema = '', { remedies = false, ...definition }: Options = {}) {
   const folder = writeProject({ 'server.py': text, 'server.cjs': text });
   const database = new DatabaseSync(join(folder, 'shop.data'));
   database.exec(STOCK + schema);
   database.close();
   const readAll = () => readdirSync(folder).map((name) => readFileSync(join(folder, name), 'hex'));
   const before = readAll();
-  const result = await search(programIn(folder, { command, nodes, operations: shop.operations }), { triesRemedies: () => remedies });
+  const result = await search(programIn(folder, { command, nodes: 1, operations: shop.operations, ...definition }), {
+    triesRemedies: () => remedies,
+  });
   expect(readAll()).toEqual(before);
   return result;
 }

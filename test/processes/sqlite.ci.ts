@@ -37,6 +37,16 @@ it('one process with a synchronous driver passes, and the result names the secon
   expect(result.notTested).toContainEqual(expect.stringContaining('a second process'));
 });
 
+it('a synchronous driver that checks, calls a host and then writes has a check-then-act race', async () => {
+  const charge = `if (amount < 100) return void response.writeHead(409).end();
+  await new Promise((resolve) => setTimeout(resolve, 3));
+  await fetch('http://bank.example/charge', { method: 'POST' })`;
+  const { findings } = await searchOn(node(charge), WAL, { hosts: { 'http://bank.example': () => Response.json({}) } });
+  expect(findings.map(({ cause }) => `${cause?.kind} from ${cause?.statements[0]?.text}`)).toEqual([
+    'check-then-act from SELECT amount FROM stock',
+  ]);
+});
+
 it('a copy of SQLite that is not reached gives no pass, even if its file is open only during a request', async () => {
   const service = python(READ, WRITE);
   const { gaps } = await searchOn({ ...service, command: `env -u LD_PRELOAD ${service.command}` });

@@ -126,6 +126,8 @@ export async function asStep<Answer extends Pick<HttpResponse, 'status' | 'body'
     );
     return (await tap.answer(link, asked, { ...reader.take(request), ...stepOrigin })) ? answer : null;
   } finally {
+    // `Successions` still knows the link, and assigns no statement to a request that awaits an answer.
+    link.isAwaiting = false;
     tap.links.delete(link);
   }
 }

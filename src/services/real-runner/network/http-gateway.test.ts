@@ -1,0 +1,22 @@
+import { expect, it } from 'vitest';
+import { asStep } from './http-gateway.ts';
+import { Tap, type TappedInstance } from './tap.ts';
+
+it('after two outside calls, the next statements on a shared connection go to both requests', async () => {
+  const tap = new Tap();
+  const serving = new Map<{ operation: string; call: string }, number>();
+  const instance = { id: 1, service: 'shop', serving, sources: { of: () => ({}) } } as unknown as TappedInstance;
+  const database = tap.open(instance, 'sqlite');
+  const send = async (statement: string) => (await tap.ask(database, { kind: 'read', statement })).owner?.call;
+  const charge = () =>
+    asStep(tap, tap.open(instance, 'bank'), 'POST / HTTP/1.1\r\n\r\n', async () => ({ status: 200, body: Buffer.alloc(0) }));
+  serving.set({ operation: 'pay', call: 'alone' }, 0);
+  for (const step of [() => send('check'), charge, () => send('mark')]) await step();
+  serving.clear();
+  for (const call of ['1', '2']) serving.set({ operation: 'pay', call }, 0);
+
+  expect([await send('check'), await send('check')]).toEqual(['1', '2']);
+  await charge();
+  await charge();
+  expect([await send('mark'), await send('mark')]).toEqual(['1', '2']);
+});
