@@ -52,13 +52,14 @@ describe.skipIf(whyNoFence() !== null)('a copy of a running service', { timeout:
 });
 
 const DUMP = `-- for PostgreSQL
-CREATE TABLE members (id int PRIMARY KEY, badge text, diagnosis text, seen boolean);
-INSERT INTO members VALUES (1, 'b4dgeOfTheDeveloper', 'private ''n'' confidential', true);
+CREATE TABLE members (id int PRIMARY KEY, badge text, diagnosis text, seen boolean, nickname text);
+INSERT INTO members VALUES (1, 'b4dgeOfTheDeveloper', 'private ''n'' confidential', true, 'annhidden');
 CREATE TABLE purses (id int PRIMARY KEY, coins int);
 INSERT INTO purses VALUES (1, 100);
 `;
 const SPEND = `if (request.method === 'POST') {
     const [member] = await sql('SELECT * FROM members WHERE badge = $1', [request.headers.authorization.slice(7)]);
+    await sql('SELECT id FROM members WHERE nickname = $1', [request.url.split('/')[2]]);
     await sql('UPDATE members SET diagnosis = $1, seen = true WHERE id = 1', [member.diagnosis]);
     const [{ coins }] = await sql('SELECT coins FROM purses WHERE id = 1');
     await sql('UPDATE purses SET coins = $1 WHERE id = 1', [coins - 30]);
@@ -74,7 +75,7 @@ describe.skipIf(whyNoFence() !== null)('a copy of a dump', { timeout: 300_000 },
       '.lightcone/private/copy/copy.json': '{ "version": 1, "servers": {} }',
       '.lightcone/private/program.har': 'an earlier recording',
     });
-    const script = "curl -sf -d n=1 -H 'authorization: Bearer b4dgeOfTheDeveloper' $BASE_URL/spend";
+    const script = "curl -sf -d n=1 -H 'authorization: Bearer b4dgeOfTheDeveloper' $BASE_URL/purse/annhidden/spend";
     expect(await lightcone(folder, ['record', '--from', 'shop.sql', '--fresh', '--run', script])).toMatchObject({
       code: 0,
       out: expect.stringMatching(/previous recording is kept in\s\.lightcone\/private\/recordings\//),
@@ -83,7 +84,8 @@ describe.skipIf(whyNoFence() !== null)('a copy of a dump', { timeout: 300_000 },
     const options = '--quick --parallel 1 --no-remedies --verbose --junit a.xml --sarif a.sarif --html a.html';
     const { code, out, err } = await commandIn(folder).lightcone(`check ./lightcone/program.mjs ${options}`);
     expect([code, out]).toEqual([1, expect.stringMatching(/SET diagnosis = \?.*SET coins = 70 WHERE id = 1/s)]);
+    expect(out).toContain('POST /purse/?/spend');
     const files = ['a.xml', 'a.sarif', 'a.html'].map((name) => readFileSync(join(folder, name), 'utf8'));
-    expect([out, err, ...files].join().match(/b4dge|confidential/g)).toBeNull();
+    expect([out, err, ...files].join().match(/b4dge|confidential|annhidden/gi)).toBeNull();
   });
 });

@@ -43,6 +43,10 @@ export function hideValuesOfStatement(statement: string, shown: ReadonlySet<stri
   return head + statement.slice(head.length).replace(COMMAND_TOKEN, (token, name?: string) => name ?? hide(token));
 }
 
+/** The words of an operation's name are shown anyway, so the route keeps them. */
+const hideValuesOfRoute = (route: string, operations: readonly string[]): string =>
+  hideValuesOfStatement(route, new Set(operations.flatMap((name) => name.split(/(?=[A-Z])/)).map((word) => word.toLowerCase())));
+
 const hideQuoted = (text: string, shown: ReadonlySet<string>): string =>
   text.replace(QUOTED_STATEMENT, (statement) => hideValuesOfStatement(statement, shown));
 
@@ -56,12 +60,14 @@ function hideInFinding(finding: RealFinding): RealFinding {
   const { cause, remedies = [], timeline } = finding;
   const [shown, blamed] = [damagedValuesOf(finding), cause?.statements ?? []];
   const texts = [...[...timeline, ...blamed].map(({ text }) => text), ...blamed.flatMap(({ excerpt }) => excerpt ?? [])];
-  const routes = (finding.requests ?? []).flatMap(({ route }) => route?.split(', then ') ?? []);
-  const statements = [...new Set([...texts, ...routes].map((text) => text.replace(/;$/, '')))].sort((a, b) => b.length - a.length);
+  const routes = (finding.requests ?? []).flatMap(({ route, operation }) =>
+    (route?.split(', then ') ?? []).map((each) => [each, hideValuesOfRoute(each, [operation])] as const),
+  );
+  const statements = texts.map((text) => text.replace(/;$/, '')).map((text) => [text, hideValuesOfStatement(text, shown)] as const);
   // Only a remedy that locks a read repeats a statement of the run.
   const commands = remedies.flatMap(({ code, query }) => [...code.filter((line) => !line.endsWith(' FOR UPDATE')), query]);
   const kept = new Set([...commands, ...blamed.map(({ source }) => source?.code)]);
-  const replacements = statements.map((statement) => [statement, hideValuesOfStatement(statement, shown)] as const);
+  const replacements = [...new Map([...routes, ...statements])].sort(([a], [b]) => b.length - a.length);
   const hide = (text: string): string =>
     replacements.reduce((result, [statement, hidden]) => result.replaceAll(statement, () => hidden), text);
   const hidden = redactValue(finding, (text) => (kept.has(text) ? text : hide(text)));
@@ -77,7 +83,7 @@ function hideInPlace(place: Place): Place {
   const hide = (statement: string): string => (/^[A-Z]/.test(statement) ? hideValuesOfStatement(statement, new Set()) : statement);
   return {
     ...place,
-    request: place.request && hide(place.request),
+    request: place.request && hideValuesOfRoute(place.request, place.operations),
     statement: hide(place.statement),
     following: place.following.map(hide),
   };

@@ -16,6 +16,8 @@ export interface Observed {
   readonly hasTooManyChanges: boolean;
   /** Writes were rolled back, as in a preview. Their locks can still cause a deadlock. */
   readonly hasUndoneWrites?: boolean;
+  /** As in an entry. */
+  readonly lookedUpValues?: readonly string[];
 }
 
 /** Above `MOST_CHANGES`, because a row may be written several times, or with the values that it had. */
@@ -27,6 +29,9 @@ export function effectOf({ store, table, before, after }: Change): Effect {
   if (!hasKeys(store)) return { kind, place: table };
   return { kind: after !== null && after.ttlMs !== null ? 'cache' : kind, place: withoutValues(table) };
 }
+
+const lookedUpBy = ({ peer, accesses }: ServiceStep): readonly string[] =>
+  accesses.flatMap(({ name, where }) => (hasKeys(peer) ? name.split(':').slice(1) : Object.values(where).flat()));
 
 export class EffectReader {
   /** The command of `--run` has written to a database by itself. */
@@ -62,7 +67,7 @@ export class EffectReader {
 
   /** Adds to `earlier`. */
   async take(earlier = NOTHING): Promise<Observed> {
-    const { deployment, outside, test } = this.#session;
+    const { deployment, outside, test, program } = this.#session;
     const [{ steps }, { calls }] = [deployment.tap.control, outside];
     deployment.tap.beginPhase();
     outside.beginPhase();
@@ -86,6 +91,7 @@ export class EffectReader {
       mail: [...earlier.mail, ...mail, ...calls.filter(({ origin }) => this.isCalledByServices(origin)).flatMap(messagesOfCall)],
       hasTooManyChanges: earlier.hasTooManyChanges || changes.hasTooManyChanges,
       hasUndoneWrites: earlier.hasUndoneWrites === true || writesOf(steps).hasUncommitted,
+      ...(program.isCopy && { lookedUpValues: [...(earlier.lookedUpValues ?? []), ...steps.flatMap(lookedUpBy)] }),
     };
   }
 }

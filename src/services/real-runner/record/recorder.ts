@@ -284,6 +284,7 @@ export class Recorder {
       return void (writes && this.notTested.add(`${describeRequest(request)}, which got no answer when it was recorded`));
     await waiting.rest();
     let seen = await this.reader.take(earlier);
+    const { lookedUpValues } = seen;
     const mayWriteLate = writes && seen.effects.length === 0 && !seen.hasTooManyChanges && response.status < 400;
     const isDryRun = mayWriteLate && seen.hasUndoneWrites === true;
     if (mayWriteLate) {
@@ -298,6 +299,7 @@ export class Recorder {
       response,
       effects: seen.effects,
       mail: seen.mail,
+      ...(lookedUpValues && { lookedUpValues }),
       ...((!hasDatabase || isDryRun) && seen.effects.length === 0 && { effects: undefined }),
     };
     if (mayWriteLate && seen.effects.length > 0 && this.#mayBeOfEarlierWrite(entry)) entry.effects = undefined;

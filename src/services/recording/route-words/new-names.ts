@@ -49,9 +49,11 @@ export class NewNames {
     return getOrCreate(this.#names, entry, () => this.#propose(entry));
   }
 
-  #withoutData(request: RequestMessage): RequestMessage {
+  #withoutData({ request, lookedUpValues = [] }: Entry): RequestMessage {
+    const lookedUp = new Set(lookedUpValues.map(flatten));
     const isKnown = (text: string): boolean => nounsOf(text).every((word) => isVerb(word) || this.#tableWords.has(word));
-    const isData = (text: string): boolean => mayHoldToken(text) || /[@\s]/.test(text) || (this.#data.has(flatten(text)) && !isKnown(text));
+    const isData = (text: string): boolean =>
+      mayHoldToken(text) || /[@\s]/.test(text) || ([this.#data, lookedUp].some((values) => values.has(flatten(text))) && !isKnown(text));
     const pathname = pathnameOf(request.path).replace(/[^/]+/g, (segment) => (isData(percentDecode(segment)) ? '0' : segment));
     return { ...request, path: request.path.replace(/^[^?]*/, () => pathname) };
   }
@@ -74,7 +76,7 @@ export class NewNames {
   #propose(recorded: Entry): string {
     const role = this.#roles.add(recorded);
     for (const word of tablesOf(recorded).flatMap(({ place }) => nounsOf(place))) this.#tableWords.add(word);
-    const entry = { ...recorded, request: this.#withoutData(recorded.request) };
+    const entry = { ...recorded, request: this.#withoutData(recorded) };
     for (const [name, value] of fieldsOf(entry.request)) if (LABEL_FIELD.test(name) && !role.isReading) this.#data.add(flatten(value));
     for (const [, value = ''] of entry.response.body.matchAll(ISSUED_VALUE)) this.#data.add(flatten(value));
     // Only `Roles` knows the names of server actions.
