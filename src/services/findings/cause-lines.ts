@@ -23,8 +23,8 @@ function describeRequest({ operation, route }: FindingRequest): string {
 }
 
 /** Such as `Two requests POST /pay overlap`. Null for a finding of a seed. */
-export function describeRequests({ requests = [] }: DescribedFinding): string | null {
-  const all = requests.filter(({ isEarlier }) => !isEarlier).map(describeRequest);
+export function describeRequests(finding: DescribedFinding): string | null {
+  const all = (finding.requests ?? []).filter(({ isEarlier }) => !isEarlier).map(describeRequest);
   const distinct = [...new Set(all)];
   if (all.length < 2) return all[0] ?? null;
   return distinct.length === 1 ? `${all.length === 2 ? 'Two' : 'Three'} requests ${all[0]} overlap` : `${distinct.join(' and ')} overlap`;
@@ -34,7 +34,8 @@ export function describeRequests({ requests = [] }: DescribedFinding): string | 
 export const describeHarm = (finding: DescribedFinding): string => [describeRequests(finding) ?? [], headlineOf(finding)].flat().join(': ');
 
 /** Names the statement's sender: `first request` or `second request` if an operation races with itself, or else the operation. */
-export function describeSender({ requests = [], cause }: DescribedFinding, { operation, role, isBackground }: BlamedStatement): string {
+export function describeSender(finding: DescribedFinding, { operation, role, isBackground }: BlamedStatement): string {
+  const { requests = [], cause } = finding;
   const own = requests.filter((request) => request.operation === operation);
   const comesFirst = (role === 'rival') === (cause?.statements[0]?.role === 'rival');
   if (isBackground && requests.length < 2) return comesFirst ? 'background job' : 'another job';

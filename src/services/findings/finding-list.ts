@@ -24,11 +24,7 @@ function withSingleLines<Found extends DescribedFinding>(finding: Found): Found 
   return cleaned === texts ? finding : { ...finding, ...cleaned };
 }
 
-/** Upgrade findings rank first. Findings that damage only a log table rank just before the minor findings. */
-function rankOf({ kind, impact = 'other', isOnlyInLog }: DescribedFinding): number {
-  if (kind === 'upgrade') return -1;
-  return Math.max(impacts.indexOf(impact), isOnlyInLog ? impacts.indexOf('other') + 0.5 : 0);
-}
+const rankOf = ({ kind, impact = 'other' }: DescribedFinding): number => (kind === 'upgrade' ? -1 : impacts.indexOf(impact));
 
 export const worstFirst = (a: DescribedFinding, b: DescribedFinding): number =>
   rankOf(a) - rankOf(b) || findingKinds.indexOf(a.kind) - findingKinds.indexOf(b.kind);

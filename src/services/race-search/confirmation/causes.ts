@@ -3,7 +3,6 @@
  * Its broader and narrower names, and those of its other conflicts, are aliases.
  */
 import { getOrCreate } from '../../../base/core/index.ts';
-import { dataBeyondAppends, intersects, nameOfFact } from '../../dependencies/index.ts';
 import type { ServiceStep } from '../../steps/index.ts';
 import { namesOf, releasedNamesOf, resemblingNamesOf, unambiguousNamesOf } from '../causes/cause-names.ts';
 import { blamedStepsOf } from '../causes/cause-words.ts';
@@ -40,7 +39,6 @@ interface Cause {
   /** As in the evidence, which shares this array. */
   readonly sites: ServiceStep[];
   readonly damage: Set<string>;
-  isOnlyInLog: boolean;
   /** Its names with the harm of the `only` finding, if it may be that finding after a code change. */
   readonly resemblingNames: string[];
   /** Maps each other broad name of this cause to its headline and impact. */
@@ -53,15 +51,6 @@ interface Cause {
 type KnownCause = Pick<Cause, 'conflict' | 'damage'>;
 
 const allNamesOf = (conflict: Conflict): readonly string[] => [...namesOf(conflict), ...releasedNamesOf(conflict)];
-
-function isOnlyInLog({ profiles }: Survey, { objection, cycle }: Conflict): boolean {
-  if (objection.kind !== 'effects' || cycle?.hasDamage !== false) return false;
-  const { difference, trial } = objection;
-  const used = dataBeyondAppends([...trial.outcome.steps, ...[...profiles.values()].flatMap(({ paths }) => paths.flat())]);
-  return [...difference.extra, ...difference.missing].every(
-    ({ fact }) => fact.kind === 'inserted' && !intersects([nameOfFact(fact)], used),
-  );
-}
 
 export class Causes {
   readonly #survey: Survey;
@@ -95,7 +84,6 @@ export class Causes {
         aliases: [...names].filter((name) => name !== finding.name && !this.#wasOfOtherCause(name, cause)),
         ...(exactName !== finding.name && { exactName }),
         ...(releasedName !== finding.name && { releasedName }),
-        ...(cause.isOnlyInLog && { isOnlyInLog: true }),
         ...(this.#resemblesAsked(cause) && { resemblesAsked: true }),
         ...(worst !== undefined && { otherHarm: `${worst.harm} (${otherName})` }),
         impact: cause.impact,
@@ -210,7 +198,6 @@ export class Causes {
     const site = cycle?.opening.from.step ?? objection.trial.outcome.hit?.step;
     if (site !== undefined) cause.sites.push(site);
     for (const each of allNamesOf(conflict)) cause.names.add(each);
-    cause.isOnlyInLog &&= isOnlyInLog(this.#survey, conflict);
     cause.resemblingNames.push(...resemblingNamesOf(conflict, this.#only));
     if (cycle !== undefined && !cause.cycles.some((known) => areEqual(known, cycle))) cause.cycles.push(cycle);
     for (const each of cycle === undefined ? [] : damage) for (const known of [cause, cause.otherPairs.get(label)]) known?.damage.add(each);
@@ -243,7 +230,6 @@ export class Causes {
       names: new Set([name, ...allNamesOf(conflict), numberedName]),
       otherPairs: new Map(),
       cycles: conflict.cycle === undefined ? [] : [conflict.cycle],
-      isOnlyInLog: isOnlyInLog(this.#survey, conflict),
       resemblingNames: [...resemblingNamesOf(conflict, this.#only)],
       sites: [],
       damage: new Set(conflict.damage),

@@ -1,4 +1,5 @@
 /** Ranks the damage of a conflict, so that a report can begin with the worst finding. It never changes a verdict. */
+import { dataBeyondAppends, intersects, nameOfFact } from '../../dependencies/index.ts';
 import { hasKeys, outlineOfStep } from '../../stores/index.ts';
 import type { Conflict } from '../causes/conflicts.ts';
 import type { Difference, Line } from '../effects/difference.ts';
@@ -12,7 +13,6 @@ import type { Survey } from '../survey/survey.ts';
 
 /** Names of fields that hold an amount. Any other wrong number, such as a view counter, ranks as ordinary wrong data. */
 const AMOUNT = /amount|balance|credit|price|cents|total|stock|quantity|points|quota|remaining|available|fund|paid|discount/i;
-const LOG = /(^|_)(logs?|audits?|history|activity|activities)($|_)/i;
 
 const countSuccesses = ({ outcome }: Trial): number => outcome.answers.filter(({ ok }) => ok).length;
 
@@ -48,6 +48,13 @@ function needsEmptyTable({ profiles }: Survey, { cycle, objection }: Conflict, d
   return isEmpty && !accesses.some(({ name, action }) => name === access.name && action === 'delete');
 }
 
+/** Whether the only damage is outside the cycle, in new rows that no statement was seen to read. */
+function isOnlyInLog({ profiles }: Survey, { objection, cycle }: Conflict, damaged: readonly Line[]): boolean {
+  if (objection.kind !== 'effects' || cycle?.hasDamage !== false) return false;
+  const used = dataBeyondAppends([...objection.trial.outcome.steps, ...[...profiles.values()].flatMap(({ paths }) => paths.flat())]);
+  return damaged.every(({ fact }) => fact.kind === 'inserted' && !intersects([nameOfFact(fact)], used));
+}
+
 export function impactOf(survey: Survey, conflict: Conflict): Impact {
   const { objection } = conflict;
   if (objection.kind === 'error') return isErrorOfLoser(objection, objection.failure) ? 'server-error' : 'other';
@@ -56,8 +63,9 @@ export function impactOf(survey: Survey, conflict: Conflict): Impact {
   if (damaged.some(({ fact }) => fact.kind === 'called') || hasWrongAmount(objection.difference)) return 'amount';
   if (needsEmptyTable(survey, conflict, objection.difference)) return 'empty-table';
   if (hasExtraSuccess(objection) && conflict.cycle?.opening.from.step.aggregate !== undefined) return 'amount';
+  if (isOnlyInLog(survey, conflict, damaged)) return 'log';
   const ambient = survey.starts.recorded?.ambientEffects ?? [];
-  const isSideData = ({ fact }: Line): boolean => fact.expires || LOG.test(fact.place) || ambient.some(({ place }) => place === fact.place);
+  const isSideData = ({ fact }: Line): boolean => fact.expires || ambient.some(({ place }) => place === fact.place);
   if (damaged.length > 0 && damaged.every(isSideData)) return 'other';
   const isCounter = ({ line, fields }: Discrepancy): boolean => line.fact.kind === 'updated' && isNumber(fields[0]?.actual);
   return !hasExtraSuccess(objection) && damaged.length > 0 && discrepanciesOf(objection.difference).every(isCounter) ? 'counter' : 'data';

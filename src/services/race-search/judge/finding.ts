@@ -29,7 +29,7 @@ export type FindingKind = (typeof findingKinds)[number];
  * The kinds of damage, the worst first. `amount` is a wrong amount, an exceeded limit or a wrong outside call. `data` is duplicated or
  * lost data. The last two are minor: a race that needs an empty table, and a server error for the losing request with no wrong data.
  */
-export const impacts = ['amount', 'data', 'counter', 'other', 'empty-table', 'server-error'] as const;
+export const impacts = ['amount', 'data', 'counter', 'other', 'log', 'empty-table', 'server-error'] as const;
 
 export type Impact = (typeof impacts)[number];
 
@@ -76,8 +76,6 @@ export interface DescribedFinding {
   readonly resemblesAsked?: boolean;
   /** @internal The finding's name in earlier releases. Absent if the name is unchanged. */
   readonly releasedName?: string;
-  /** @internal Its only damage is in new rows that no statement was seen to read. */
-  readonly isOnlyInLog?: boolean;
   /** @internal One name for each other group of operations that shows this cause. A fix has to end those too. */
   readonly namesOfOtherPairs?: readonly string[];
   /** @internal Identifies a finding whose name, details or aliases may still change. If it is absent, the name identifies the finding. */
@@ -185,4 +183,4 @@ const MINOR_REASONS: { readonly [impact in Impact]?: string } = {
 };
 
 /** Returns why the finding is minor, or undefined if it is not. */
-export const minorReasonOf = ({ impact = 'other' }: DescribedFinding): string | undefined => MINOR_REASONS[impact];
+export const minorReasonOf = (finding: DescribedFinding): string | undefined => MINOR_REASONS[finding.impact ?? 'other'];

@@ -74,11 +74,11 @@ export const OBSTACLES = {
     action: 'if that order comes from the user, record the same items in the opposite order',
   },
   'one-flow': {
-    reason: 'the check is in an earlier request, and no second client could repeat those requests',
+    reason: 'it may rely on a check in an earlier request, and no second client could repeat those requests',
     action: 'record them with a second account',
   },
   'flow-limit': {
-    reason: 'the check is in an earlier request, and never refused a client',
+    reason: 'it may rely on a check in an earlier request, which never refused a client',
     action: 'if it guards a limit, set that limit to 1 in `setup`',
   },
   'random-amount': {
