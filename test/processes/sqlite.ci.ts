@@ -37,7 +37,7 @@ it('one process with a synchronous driver passes, and the result names the secon
   expect(result.notTested).toContainEqual(expect.stringContaining('a second process'));
 });
 
-it('a synchronous driver that checks, calls a host and then writes has a check-then-act race', async () => {
+it('a service with a synchronous driver has a check-then-act race if it makes an HTTP call between its check and its write', async () => {
   const charge = `if (amount < 100) return void response.writeHead(409).end();
   await new Promise((resolve) => setTimeout(resolve, 3));
   await fetch('http://bank.example/charge', { method: 'POST' })`;

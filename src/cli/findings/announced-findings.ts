@@ -25,7 +25,7 @@ export class AnnouncedFindings {
     const remaining = new Set([...findings, ...unconfirmed.map(({ finding }) => finding)].map(({ name }) => name));
     const fateOf = ({ name, aliases = [], isUnconfirmed }: DescribedFinding): string => {
       if (accepted.some((each) => [name, ...aliases].includes(each.name)))
-        return 'is accepted after all: `accept` has another name of its cause';
+        return 'is accepted after all: `accept` lists another name for the same cause';
       return isUnconfirmed ? 'was not confirmed, so it is not reported' : 'has the same cause as another finding';
     };
     return [...this.#byName].flatMap(([key, finding]) => (remaining.has(key) ? [] : `${finding.name} ${fateOf(finding)}`));

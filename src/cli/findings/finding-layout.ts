@@ -57,7 +57,7 @@ export function runSection(run: RunLines, { isVerbose }: Layout, usedLines: numb
   return [...spaced(run(Math.max(RUN_LINES, SCREEN_LINES - usedLines))), 'The whole run: add --verbose, or --html FILE.'];
 }
 
-/** Scripts take each line that begins with FINDING for a violation. */
+/** An unconfirmed finding's title must not begin with FINDING, because scripts treat such lines as violations. */
 const titleOf = ({ name, isUnconfirmed }: DescribedFinding, position: string): string =>
   `${isUnconfirmed ? 'NOT CONFIRMED' : `FINDING ${position}`}  ${name}`;
 

@@ -77,7 +77,7 @@ export interface Report extends Summary {
   readonly judged: JudgedSearch<DescribedFinding>;
   /** In the order of `judged.findings`. */
   readonly findings: readonly ReportedFinding[];
-  /** On real processes: the findings that the search has seen, but had no time to confirm. The text shows them after `findings`. */
+  /** On real processes: findings that were still unconfirmed when the search ended. The text report prints them after `findings`. */
   readonly waiting?: readonly ReportedFinding[];
   readonly announced: AnnouncedFindings;
   readonly seconds: number;

@@ -24,7 +24,7 @@ const BELOW_VERDICT = '        ';
 export const howToAccept = (finding: DescribedFinding): string => `If this is intended: ${acceptLine(exactNameOf(finding))}`;
 
 export function showOutcome(io: Io, outcome: SearchOutcome, indent: string, detail: Detail = 'usual'): void {
-  // An unconfirmed finding with a command has been printed in full.
+  // Skip unconfirmed findings that have a `rerun` command: `showFindings` has already printed them.
   const unconfirmed = outcome.unconfirmed.filter(({ rerun }) => rerun === undefined);
   for (const line of outcomeLines({ ...outcome, unconfirmed }, detail)) io.out(wrapped(line, indent, io.width));
 }

@@ -118,7 +118,7 @@ export async function makeCopy(file: string | null, args: Arguments, io: Io): Pr
     running === null ? [] : commandsOf(running, args.text('command'), privateArguments),
   ];
   if (running?.hidesVariables)
-    io.out("That server hides its variables, so the copy uses this terminal's. Set any others that it needs for this command.");
+    io.out("That server hides its variables, so the copy uses this terminal's. If it needs more, set them for this command.");
   createPrivateFolder();
   const draft = new CopyDraft(folder, running === null && file !== null);
   const createRedactor = () =>

@@ -47,7 +47,7 @@ export interface Entry {
   readonly variables?: readonly string[];
   /** Their values, which are not varied, because a report could no longer hide them. They are never saved. */
   readonly filledValues?: readonly string[];
-  /** On a private copy: the values by which its statements have looked up rows and keys. They are never saved. */
+  /** On a private copy: the values that this request's statements used to look up rows and keys. They are never saved. */
   readonly lookedUpValues?: readonly string[];
   readonly response: ResponseMessage;
   /** Absent if they were not observed, as in the HAR file of a browser. */

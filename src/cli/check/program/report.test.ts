@@ -135,7 +135,7 @@ describe('the list of places', () => {
     expect(out).not.toContain('rename');
   });
 
-  it('has one piece of advice beside a finding, and is only counted beside three', () => {
+  it('includes advice on unreached places if there is one finding, but only totals if there are three findings', () => {
     const findings = [1, 2, 3].map((i) => ({ ...RACE, name: `${RACE.name}${i}`, aliases: [] }));
     const advice = 'Not reached: POST /pay at teams.py:0 and 6 more. To test that, record a second account.';
     expect(report({ places, findings: findings.slice(0, 1) }).out).toContain(advice);
@@ -185,7 +185,7 @@ describe('a finding that was announced during the search', () => {
     expect(out).toMatch(/accept: \{ 'race:pay\+pay:orders:status'.*\n {2}Check your fix: .*orders:status/);
   });
 
-  it('is not withdrawn, or announced again, if it was dropped and found anew', () => {
+  it('is neither withdrawn nor announced twice if the search drops it and then finds it again', () => {
     const again = { ...first, causeId: 'cause 1' };
     const dropped = { ...first, isUnconfirmed: true };
     const { earlyOut, out } = report({ findings: [again] }, '', { early: [dropped, again] });

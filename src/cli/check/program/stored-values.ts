@@ -43,7 +43,7 @@ export function hideValuesOfStatement(statement: string, shown: ReadonlySet<stri
   return head + statement.slice(head.length).replace(COMMAND_TOKEN, (token, name?: string) => name ?? hide(token));
 }
 
-/** The words of an operation's name are shown anyway, so the route keeps them. */
+/** Hides the values in a route, except for words in the operations' names, which the report shows anyway. */
 const hideValuesOfRoute = (route: string, operations: readonly string[]): string =>
   hideValuesOfStatement(route, new Set(operations.flatMap((name) => name.split(/(?=[A-Z])/)).map((word) => word.toLowerCase())));
 
@@ -71,7 +71,7 @@ function hideInFinding(finding: RealFinding): RealFinding {
   const hide = (text: string): string =>
     replacements.reduce((result, [statement, hidden]) => result.replaceAll(statement, () => hidden), text);
   const hidden = redactValue(finding, (text) => (kept.has(text) ? text : hide(text)));
-  // The summary shows the start of a long value, and the headline only the part that differs.
+  // `harm` replaces the summary, which could reveal the start of a long value. `harm` shows only the part that differs.
   const { details, harm, otherHarm } = hidden;
   const summary = harm ?? hidden.summary;
   const sentences = { summary, details, ...(harm && { harm }), ...(otherHarm && { otherHarm }) };

@@ -11,7 +11,7 @@ import { type Discrepancy, discrepanciesOf } from '../report/harm/discrepancies.
 import { collisionWith } from '../report/harm/harm.ts';
 import type { Survey } from '../survey/survey.ts';
 
-/** Names of fields that hold an amount. Any other wrong number, such as a view counter, ranks as ordinary wrong data. */
+/** Names of fields that hold an amount. Any other wrong number, such as a view counter, ranks as `counter`. */
 const AMOUNT = /amount|balance|credit|price|cents|total|stock|quantity|points|quota|remaining|available|fund|paid|discount/i;
 
 const countSuccesses = ({ outcome }: Trial): number => outcome.answers.filter(({ ok }) => ok).length;
@@ -40,7 +40,7 @@ function needsEmptyTable({ profiles }: Survey, { cycle, objection }: Conflict, d
   const { step, access } = cycle.opening.from;
   const { conditions, greatestOf, isExistenceCheck } = outlineOfStep(step);
   if (hasKeys(step.peer) || conditions?.length !== 0) return false;
-  // Counting rows may enforce a limit or give the next number, and both also race once the table has rows.
+  // A row count that enforces a limit or gives the next number is not an emptiness test: that race also occurs in a non-empty table.
   const hasWrongNumber = discrepanciesOf(difference).some(({ fields }) => fields.some(({ actual }) => /\d/.test(String(actual))));
   const testsEmptiness = isExistenceCheck || !(hasExtraSuccess(objection) || hasWrongNumber);
   const isEmpty = (step.isEmpty || step.countsZero === true) && greatestOf === null && testsEmptiness;
@@ -48,7 +48,7 @@ function needsEmptyTable({ profiles }: Survey, { cycle, objection }: Conflict, d
   return isEmpty && !accesses.some(({ name, action }) => name === access.name && action === 'delete');
 }
 
-/** Whether the only damage is outside the cycle, in new rows that no statement was seen to read. */
+/** Whether only log rows are wrong: inserted rows outside the conflict's dependency cycle that no observed statement reads. */
 function isOnlyInLog({ profiles }: Survey, { objection, cycle }: Conflict, damaged: readonly Line[]): boolean {
   if (objection.kind !== 'effects' || cycle?.hasDamage !== false) return false;
   const used = dataBeyondAppends([...objection.trial.outcome.steps, ...[...profiles.values()].flatMap(({ paths }) => paths.flat())]);

@@ -1,4 +1,4 @@
-/** Contrasts two runs for a finding's summary. */
+/** Describes how a run differs from the serial run, for a finding's summary. */
 
 import { plural } from '../../../verdicts/report/index.ts';
 import type { Json } from '../../database-changes/index.ts';
@@ -36,7 +36,7 @@ function subjectOf({ kind, store, title }: Fact): string {
   return kind === 'read' ? `a later ${title} gets` : `${title} has`;
 }
 
-/** What a further update has stored. A count alone does not say that. */
+/** Lists the new values that an extra update wrote, to follow the count of changed rows. Empty if the line is not an update. */
 function changeInWords(line: Line | undefined): string {
   if (line?.fact.kind !== 'updated') return '';
   const before = leavesOf(line.fact.before, line.fact.scope);
@@ -46,7 +46,7 @@ function changeInWords(line: Line | undefined): string {
   return paths.length === 0 ? '' : ` (${fieldsInWords(line, paths)})`;
 }
 
-/** What the place of the leading fact holds in the serial run and in the experiment. */
+/** Describes the main difference (`leadingFact`) as two phrases: `serial` for the serial run, and `own` for the experiment. */
 export function contrast(difference: Difference): { readonly serial: string; readonly own: string } {
   const { extra, missing, actual, expected } = difference;
   const fact = leadingFact(difference);

@@ -27,7 +27,8 @@ export type FindingKind = (typeof findingKinds)[number];
 
 /**
  * The kinds of damage, the worst first. `amount` is a wrong amount, an exceeded limit or a wrong outside call. `data` is duplicated or
- * lost data. The last two are minor: a race that needs an empty table, and a server error for the losing request with no wrong data.
+ * lost data, `counter` any other wrong number, and `log` a wrong row that no request reads. The last two are minor: a race that needs an
+ * empty table, and a server error for the losing request with no wrong data.
  */
 export const impacts = ['amount', 'data', 'counter', 'other', 'log', 'empty-table', 'server-error'] as const;
 

@@ -110,6 +110,12 @@ it('an update whose own value is right gets a condition, and no operator', () =>
   expect(advice).toMatch(/^Make the update on a.b conditional/);
 });
 
+it('a remedy names the columns that the UPDATE sets, but no field within a JSON column', () => {
+  const adviceFor = (damage: string) => suggestionFor(race('lost update', sql(READ), sql(WRITE)), [damage])[1];
+  expect(adviceFor('t.n')).toContain('compute t.n ');
+  expect(adviceFor('t.nested')).toContain('compute the new values in t ');
+});
+
 it('a $push of different elements gets no advice against duplicates', () => {
   expect(suggestionFor(race('check-then-act', find({}), update({ $push: { ids: 2 } })), [])[1]).not.toContain('$ne');
 });

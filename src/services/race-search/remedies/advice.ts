@@ -124,7 +124,7 @@ export class Advice {
 
   #remedyOf({ candidate, status, result, followUp: seen }: Tried): Remedy {
     const { patch: _, caveat, means, followUp: usual, ...text } = candidate;
-    // Empty if the trial has shown that the service retries already.
+    // `seen` is '' if the trial showed that the service already retries. That suppresses the usual follow-up.
     const followUp = seen ?? usual;
     const outcome = { status, result: status === 'works' && caveat !== undefined ? `${result} ${caveat}` : result };
     return { ...text, ...this.#textOf(text.advice, means), ...(followUp && { followUp }), ...outcome };

@@ -46,7 +46,7 @@ function checkResult(terms: Terms): Suggestion | null {
   const { party, other, harmful, later } = terms;
   const isRefused = [party, other].some(({ path }) => path.findLast((step) => harmful && isSameStatement(harmful, step))?.rowCount === 0);
   const advice = `In the slower request, ${later} already changes nothing. Check its result before the request has any other effect.`;
-  const retry = `The slower request fails because ${later} finds its data changed. Catch that error, and start again at ${terms.earlier}.`;
+  const retry = `The slower request fails at ${later}, because the data has changed. Catch that error, and start again at ${terms.earlier}.`;
   return isRefused ? ['check-result', terms.objection.kind === 'error' ? retry : advice + claimFirst(terms)] : null;
 }
 
@@ -98,7 +98,7 @@ function duplicateKey(terms: Terms): Suggestion | null {
   const { earlier, later, first, harmful } = terms;
   const { trial, order } = terms.objection;
   const usesIn = ({ outcome }: typeof trial) => outcome.steps.filter((step) => harmful && isSameStatement(harmful, step));
-  // SQLite's errors have no `collision`.
+  // SQLite's errors do not set `collision`, so a constraint error after the statement's first execution counts as a duplicate key.
   const failed = usesIn(trial).find(
     ({ collision, errorCode }, i) => collision === 'a duplicate key' || (i > 0 && errorCode?.includes('CONSTRAINT')),
   );
@@ -228,7 +228,7 @@ function avoidDeadlock({ first, harmful, earlier, later }: Terms): Suggestion {
       `When ${earlier} finds no row, it locks the gap that ${later} needs. Use one upsert, run the transaction at READ COMMITTED, or retry it after a deadlock.`,
     ];
   if (first?.accesses.some(({ lock, name }) => lock?.mode === 'shared' && harmful?.accesses.some((wanted) => wanted.name === name)))
-    return ['row-lock', `Both requests share the lock of ${earlier}, and then wait for each other. Use FOR UPDATE there.`];
+    return ['row-lock', `Both requests take a shared lock with ${earlier}, and deadlock when they write. Use FOR UPDATE there.`];
   const statements = first === undefined || later === earlier ? later : `${earlier} and ${later}`;
   return ['sorted-rows', `Let every request lock the rows of ${statements} in the same order: by table, and then sorted by key.`];
 }
@@ -248,6 +248,8 @@ export function suggestionFor(diagnosis: Diagnosis, damage: readonly string[]): 
   const writes = harmful === undefined ? [] : columnWritesOf(harmful);
   const writeOf = (field: string) => writes.find(({ column }) => field.toLowerCase().endsWith(`.${column.toLowerCase()}`));
   const fields = damage.filter((name) => `.${name.toLowerCase()}`.includes(`.${subject.toLowerCase()}.`) && !writeOf(name)?.isRelative);
+  // A damaged field may be nested in a JSON column, so only the columns that the statement sets are named.
+  const columns = fields.filter((name) => !TIMESTAMP.test(name) && (writes.length === 0 || writeOf(name)));
   const earlier = first === undefined ? `a pause of ${party.operation}` : mentionIn(party.path, first);
   const later = harmful === undefined ? `the rest of ${party.operation}` : mentionIn(party.path, harmful);
   return SUGGESTIONS[diagnosis.kind]({
@@ -260,12 +262,6 @@ export function suggestionFor(diagnosis: Diagnosis, damage: readonly string[]): 
     otherOperation: diagnosis.other.operation,
     sharesTransaction: first !== undefined && harmful !== undefined && inOneTransaction(party.path, first, harmful),
     overwritesFirst: first !== undefined && harmful !== undefined && overwrites(harmful, first),
-    fields:
-      (diagnosis.kind === 'duplicate number' && greatest) ||
-      fields
-        .filter((name) => !TIMESTAMP.test(name))
-        .slice(0, 3)
-        .join(' and ') ||
-      `the new values in ${subject}`,
+    fields: (diagnosis.kind === 'duplicate number' && greatest) || columns.slice(0, 3).join(' and ') || `the new values in ${subject}`,
   });
 }

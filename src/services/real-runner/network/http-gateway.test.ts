@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import { asStep } from './http-gateway.ts';
 import { Tap, type TappedInstance } from './tap.ts';
 
-it('after two outside calls, the next statements on a shared connection go to both requests', async () => {
+it('after two requests each make an outside call, one statement on their shared connection is attributed to each request', async () => {
   const tap = new Tap();
   const serving = new Map<{ operation: string; call: string }, number>();
   const instance = { id: 1, service: 'shop', serving, sources: { of: () => ({}) } } as unknown as TappedInstance;

@@ -126,7 +126,7 @@ export async function asStep<Answer extends Pick<HttpResponse, 'status' | 'body'
     );
     return (await tap.answer(link, asked, { ...reader.take(request), ...stepOrigin })) ? answer : null;
   } finally {
-    // `Successions` still knows the link, and assigns no statement to a request that awaits an answer.
+    // `Successions` keeps this link, and would avoid attributing statements to its request while `isAwaiting` is set.
     link.isAwaiting = false;
     tap.links.delete(link);
   }

@@ -16,7 +16,7 @@ export interface Observed {
   readonly hasTooManyChanges: boolean;
   /** Writes were rolled back, as in a preview. Their locks can still cause a deadlock. */
   readonly hasUndoneWrites?: boolean;
-  /** As in an entry. */
+  /** On a private copy: the values that statements used to look up rows and keys. Becomes `Entry.lookedUpValues`. */
   readonly lookedUpValues?: readonly string[];
 }
 

@@ -11,11 +11,11 @@ function attempt(action: () => unknown): void {
   try {
     action();
   } catch {
-    // An old Node.js, a frozen `Error` or a lack of watchers costs only the lines.
+    // Tracing can fail (old Node.js, frozen `Error`, file watcher limit). The service then keeps running, without source lines.
   }
 }
 
-/** Wraps the methods of `node:sqlite`, better-sqlite3 and sqlite3. Returns the function that does so for the first. */
+/** Wraps the methods of `node:sqlite`, better-sqlite3 and sqlite3. `node:sqlite` is wrapped only when the returned function is called. */
 function wrapSqlite(load: NodeJS.Require, note: (sql: unknown) => void): () => void {
   type Members = Record<string, unknown>;
   const wrapped = new WeakSet<object>();
@@ -84,7 +84,7 @@ function createLocator(load: NodeJS.Require, folder: string): (site: NodeJS.Call
     const file = files.get(hash + name);
     const raw = { line: Number(site.getLineNumber()), column: Number(site.getColumnNumber()) };
     if (file) return { ...file, ...raw };
-    // Vitest keeps its source maps to itself, and applies them when it formats a stack. An unchanged position was not mapped.
+    // Vitest applies its source maps only in `Error.prepareStackTrace`, so format the frame. An unchanged position counts as unmapped.
     const formatted = Error.prepareStackTrace ? String(Error.prepareStackTrace(new Error(), [site])) : '';
     const [, line = raw.line, column = raw.column] = /:(\d+):(\d+)\)?$/.exec(formatted) || [];
     const isMapped = (Number(line) !== raw.line || Number(column) !== raw.column) && formatted.includes(`${pathOf(name)}:`);
@@ -113,7 +113,7 @@ function listCallers(origin: Origin): readonly NodeJS.CallSite[] {
   return [...newest.values()].filter((site) => !/(^|\.)then$/.test(site.getFunctionName() || '')).slice(0, mostFrames);
 }
 
-/** The script is the text of the functions above and this one, so they use no imports, and no syntax that an old Node.js lacks. */
+/** This function and those above are stringified into the preload script, so they must avoid imports and syntax that old Node.js lacks. */
 function preload(load: NodeJS.Require, folder: string, marker: string, log: string, tracedBytes: number): void {
   const fs = load('fs') as typeof import('node:fs');
   const hooks = load('async_hooks') as typeof import('node:async_hooks');
@@ -123,7 +123,7 @@ function preload(load: NodeJS.Require, folder: string, marker: string, log: stri
   const currentOrigin = (): Origin => {
     const { stackTraceLimit, prepareStackTrace } = Error;
     const parent = origins.get(hooks.executionAsyncResource());
-    // The chain of an endless loop is cut. Frames would keep it alive too, through their receivers.
+    // Restart the chain of origins to bound memory in an endless loop. Store no frames: their `this` values would retain the old chain.
     if (parent && parent.depth >= 2000) return { sites: [], depth: 0 };
     try {
       Object.assign(Error, { stackTraceLimit: 60, prepareStackTrace: (_error: Error, sites: unknown) => sites });

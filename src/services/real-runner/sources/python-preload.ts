@@ -97,7 +97,7 @@ def _install(folder, marker, log, traced_bytes):
             wrap(Cursor, name, sends(1))
             wrap(Connection, name, sends(1))
         connect = lambda original, *args, **named: original(*args, **(named if len(args) > 5 else dict({'factory': Connection}, **named)))
-        # Like the built-in function, a bound one gets no self as the attribute of a class.
+        # Use a bound method: like the built-in connect, it receives no extra self argument when stored as a class attribute.
         module.connect = connect.__get__(module.connect)
 
     class Loader(SourceFileLoader):

@@ -50,7 +50,7 @@ echo explode(':', stream_socket_get_name($first, false))[1];`,
 });
 
 describe('a traced process', () => {
-  it('needs bounded memory in a long loop of Node.js', { timeout: 60_000 }, () => {
+  it('uses bounded memory in a long asynchronous loop in Node.js', { timeout: 60_000 }, () => {
     const { output, linesOf } = trace(`${process.execPath} --max-old-space-size=40 loop.cjs`, {
       'loop.cjs': `const turn = (left) => setImmediate(() => (left > 0 ? turn(left - 1) : process.stdout.write('SELECT 1')));
 turn(100100);`,
@@ -62,12 +62,12 @@ turn(100100);`,
     'Object.freeze(Error)',
     "Object.defineProperty(Error, 'prepareStackTrace', { set() { throw new Error('locked'); } })",
     "delete require('async_hooks').executionAsyncResource",
-  ])('goes on after %s', (change) => {
+  ])('keeps running after %s', (change) => {
     const script = `${change}; setImmediate(() => process.stdout.write(typeof new Error().stack + Error.stackTraceLimit));`;
     expect(trace(`${process.execPath} main.cjs`, { 'main.cjs': script }).output).toBe('string10');
   });
 
-  it.skipIf(lacks('python3'))("can use sqlite3's connect as the attribute of a class (needs Python)", () => {
+  it.skipIf(lacks('python3'))('can call sqlite3.connect through a class attribute (needs Python)', () => {
     const script = `import sqlite3
 class Store: connect = sqlite3.connect
 db = Store().connect(':memory:')
@@ -85,7 +85,7 @@ asyncio.run(main())`,
     expect(linesOf('SELECT 1')).toEqual(['main.py:2', 'main.py:3']);
   });
 
-  it.skipIf(lacks('python3'))('gives an InterpreterPoolExecutor the function itself (needs Python)', () => {
+  it.skipIf(lacks('python3'))('submits the unwrapped, picklable function to an InterpreterPoolExecutor (needs Python)', () => {
     const script = `import concurrent.futures, pickle
 class InterpreterPoolExecutor(concurrent.futures.ThreadPoolExecutor):
     def _adjust_thread_count(self): print(pickle.loads(pickle.dumps(self._work_queue.get())) is not None)

@@ -42,8 +42,8 @@ export const remedies: StoreRemedies = {
     if (lockedOut?.errorCode === SHARED_CACHE_ERROR) return null;
     const file = first.line?.file ?? '';
     const timeout = file.endsWith('.rb') ? 'Before Rails 8, use a busy handler that sleeps in Ruby.' : 'Set PRAGMA busy_timeout.';
-    const followUp = first.sqlite?.isSynchronous ? `${timeout} Await nothing inside it, if requests share the connection.` : timeout;
-    return { statement: 'BEGIN IMMEDIATE', ...(!HAS_DEFAULT_TIMEOUT.test(file) && { followUp }) };
+    const noAwait = first.sqlite?.isSynchronous ? ' If requests share the connection, do not await inside the transaction.' : '';
+    return { statement: 'BEGIN IMMEDIATE', ...(!HAS_DEFAULT_TIMEOUT.test(file) && { followUp: timeout + noAwait }) };
   },
   waitForLock,
   // A pragma has no WHERE clause, and cannot compute.

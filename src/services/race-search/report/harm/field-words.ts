@@ -11,7 +11,7 @@ import { type FieldDifference, isTime, valuesOf } from './discrepancies.ts';
 const LONGEST_VALUE = 44;
 const CHARACTERS_BEFORE_DIFFERENCE = 12;
 const MOST_ITEMS = 4;
-/** Stands for a generated value, which is not compared. */
+/** Matches the placeholder that replaces a generated value. Generated values are not compared. */
 const PLACEHOLDER = /^<(number|name)>$/;
 
 export const isRow = ({ store }: Fact): boolean => hasRows(store);

@@ -100,7 +100,7 @@ describe('an overlap with an error and wrong data', () => {
   });
 });
 
-it('a server error is compared with the refusal of an equal request, whichever request comes first', () => {
+it('a server error is compared with the status of the refused request in the serial run, even if the two requests swap roles', () => {
   const experiment = { prefix: [], calls: [1, 2].map((id) => ({ id, operation: 'join' })), schedule: { kind: 'overlap' } };
   const trialOf = (...statuses: number[]) => ({
     experiment,

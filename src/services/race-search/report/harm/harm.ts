@@ -42,7 +42,7 @@ function harmOfFailure({ trial, order }: Objection, failure: CallFailure): strin
     return victim === undefined ? `a statement fails with ${error}, but no response status shows it` : `${describe(victim)} after ${error}`;
   }
   if (failure.kind === 'server-error') {
-    // Equal requests may swap roles: the usual result is then that of the refused request.
+    // Either request of an operation may lose the race, so compare with the request that the serial run refused, if any.
     const { operation } = experiment.calls.find(({ id }) => id === failure.id) ?? {};
     const usual =
       order.outcome.answers.find((each) => !each.ok && operationOf(order.experiment, each) === operation) ?? answerOf(order, failure.id);
