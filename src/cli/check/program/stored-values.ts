@@ -43,9 +43,9 @@ export function hideValuesOfStatement(statement: string, shown: ReadonlySet<stri
   return head + statement.slice(head.length).replace(COMMAND_TOKEN, (token, name?: string) => name ?? hide(token));
 }
 
-/** Hides the values in a route, except for words in the operations' names, which the report shows anyway. */
-const hideValuesOfRoute = (route: string, operations: readonly string[]): string =>
-  hideValuesOfStatement(route, new Set(operations.flatMap((name) => name.split(/(?=[A-Z])/)).map((word) => word.toLowerCase())));
+/** A route keeps the words of its operation's name, which the report shows anyway. */
+const wordsOf = (operations: readonly string[]): ReadonlySet<string> =>
+  new Set(operations.flatMap((name) => name.split(/(?=[A-Z])/)).map((word) => word.toLowerCase()));
 
 const hideQuoted = (text: string, shown: ReadonlySet<string>): string =>
   text.replace(QUOTED_STATEMENT, (statement) => hideValuesOfStatement(statement, shown));
@@ -61,7 +61,7 @@ function hideInFinding(finding: RealFinding): RealFinding {
   const [shown, blamed] = [damagedValuesOf(finding), cause?.statements ?? []];
   const texts = [...[...timeline, ...blamed].map(({ text }) => text), ...blamed.flatMap(({ excerpt }) => excerpt ?? [])];
   const routes = (finding.requests ?? []).flatMap(({ route, operation }) =>
-    (route?.split(', then ') ?? []).map((each) => [each, hideValuesOfRoute(each, [operation])] as const),
+    (route?.split(', then ') ?? []).map((each) => [each, hideValuesOfStatement(each, wordsOf([operation]))] as const),
   );
   const statements = texts.map((text) => text.replace(/;$/, '')).map((text) => [text, hideValuesOfStatement(text, shown)] as const);
   // Only a remedy that locks a read repeats a statement of the run.
@@ -80,12 +80,13 @@ function hideInFinding(finding: RealFinding): RealFinding {
 
 /** A place's statements contain no values, except for plain words in a Redis key or an HTTP path. */
 function hideInPlace(place: Place): Place {
-  const hide = (statement: string): string => (/^[A-Z]/.test(statement) ? hideValuesOfStatement(statement, new Set()) : statement);
+  const hide = (statement: string, shown: ReadonlySet<string> = new Set()): string =>
+    /^[A-Z]/.test(statement) ? hideValuesOfStatement(statement, shown) : statement;
   return {
     ...place,
-    request: place.request && hideValuesOfRoute(place.request, place.operations),
+    request: place.request && hide(place.request, wordsOf(place.operations)),
     statement: hide(place.statement),
-    following: place.following.map(hide),
+    following: place.following.map((statement) => hide(statement)),
   };
 }
 

@@ -156,7 +156,7 @@ it.each<[string, Diagnosis, RegExp]>([
     race('deadlock', inMysql(`${READ} FOR UPDATE`), inMysql('UPDATE u SET n = 1')),
     /SELECT on t and the UPDATE on u in the same/,
   ],
-  ['a shared lock', race('deadlock', inMysql(`${READ} LOCK IN SHARE MODE`), inMysql(WRITE)), /share the lock.*FOR UPDATE/],
+  ['a shared lock', race('deadlock', inMysql(`${READ} LOCK IN SHARE MODE`), inMysql(WRITE)), /shared lock.*FOR UPDATE/],
   ['one bulk write', { ...race('deadlock', sql(WRITE)), first: undefined }, /the rows of the UPDATE on t in the same order/],
 ])('the advice for a deadlock fits %s', (_, diagnosis, advice) => expect(suggestionFor(diagnosis, [])[1]).toMatch(advice));
 
