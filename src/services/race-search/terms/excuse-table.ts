@@ -38,6 +38,7 @@ export const EXCUSES = {
     words: {
       version: VERSION,
       reference: /(^|_)id$|[a-z]Id$/,
+      supply: /^(available_?)?(stock|inventory|quantity|qty|seats|tickets)_?(left|available|remaining|count|quantity)?$/i,
       tracing: /request|trace|correlation|etag/i,
     },
   },

@@ -669,7 +669,7 @@ describe('two acknowledged calls with the effect of one are a finding if they', 
   });
 
   it.each([
-    ['stock', 2, 1, 0],
+    ['left', 2, 1, 0],
     ['failures', 3, 4, 5],
     ['status', 0, 1, 2],
   ])('change %s as the previous call did (a first change goes to review)', (name, first, from, to) => {
@@ -677,6 +677,16 @@ describe('two acknowledged calls with the effect of one are a finding if they', 
     expect(judge({ ...given, earlier: [spent({ [name]: first }, { [name]: from })] })).toEqual(['wrong results']);
     expect(judge({ ...given, earlier: [change('cards', { id: 2, [name]: from }, { id: 2, [name]: to })] })).toEqual(['same-end-state']);
     expect(judge(given)).toEqual(['same-end-state']);
+  });
+
+  it.each([
+    ['stock', 'wrong results'],
+    ['seatsLeft', 'wrong results'],
+    ['available_quantity', 'wrong results'],
+    ['in_stock', 'same-end-state'],
+    ['unread', 'same-end-state'],
+  ])('lower %s from 1 to 0, which gives %s', (name, verdict) => {
+    expect(judge(bothAcknowledged(spend, spent({ [name]: 1 }, { [name]: 0 })))).toEqual([verdict]);
   });
 
   it('name the amount (a number equal to the row key does not count)', () => {

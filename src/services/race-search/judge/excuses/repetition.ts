@@ -90,7 +90,7 @@ function isChangedByEachCall({ fact, field }: Amount, { noise }: Effects, { expe
 
 /** A number that ends at 0 or has one digit may be a reset count, a flag or a state, unless its decrease shows up elsewhere. */
 function mayBeEndState(
-  { fact, from, to = '' }: Amount,
+  { fact, field, from, to = '' }: Amount,
   answers: readonly Answer[],
   facts: readonly Fact[],
   all: readonly Amount[],
@@ -102,6 +102,8 @@ function mayBeEndState(
   const named = [...[...sent, ...answers.flatMap(textsOf)].map(numberIn), ...answers.flatMap(askedNumbersOf)];
   const stored = all.flatMap((other) => (other.fact === fact ? [] : Math.abs(numberIn(other.to ?? '') - numberIn(other.from ?? '0'))));
   const spent = before - after;
+  // Selling the last item looks like clearing a flag. Only the column's name tells them apart.
+  if (spent > 0 && WORDS.supply.test(field)) return false;
   // A decrease that equals 1 or the row's key could match by chance.
   const isDistinctive = spent > 0 && spent !== 1 && !fact.keyColumns.some((column) => Number(fact.value[column]) === spent);
   return !(isDistinctive && [...named, ...stored].includes(spent));
