@@ -41,6 +41,6 @@ describe.skipIf(whyNoFence() !== null)('a quick search finds the race', { timeou
     const setup = database === 'postgres' || database === 'mysql' ? shop.setup : undefined;
     const program = programIn(folder, { ...shop, databases: [database], setup });
     const { findings, gaps, notTested } = await search(program, { quick: true, keepGoing: false });
-    expect(findings[0]?.details.join() ?? [...gaps, ...notTested].join()).toContain(`what ${limit - 3} more of buy would leave`);
+    expect(findings[0]?.details.join() ?? [...gaps, ...notTested].join()).toContain(`as ${limit - 3} more requests of buy would`);
   });
 });

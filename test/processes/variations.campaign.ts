@@ -55,7 +55,7 @@ const claimOnce = (schema: string, guard: string): OrdinaryUse => ({
   }`,
   client: "await join('tina'); await send('/claim', {});",
   finding: 'race:claim+claim:claims',
-  details: /took that claim back/,
+  details: /undid that claim/,
 });
 
 const droppedVoucher = (limit: number): OrdinaryUse => ({
@@ -249,7 +249,7 @@ const USES: { readonly [title: string]: OrdinaryUse } = {
     }`,
     client: "await send('/buy', {});",
     finding: 'race:buy+buy:tickets',
-    details: /made/,
+    details: /changed tickets as \d+ more requests of buy would/,
   },
   'a count in a view, which a pool guards in the fix': {
     schema: `CREATE TABLE claims (id serial PRIMARY KEY); CREATE VIEW totals AS SELECT count(*) AS n FROM claims;

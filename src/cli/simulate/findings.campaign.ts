@@ -61,7 +61,7 @@ it('lists the same findings with threads as without, in JSON, JUnit and HTML, an
       expect.stringContaining(`found ${name} (seed `),
       expect.stringContaining(`name="${name}"`),
     ]);
-    expect((await lightcone(rerun.replace('npx lightcone ', ''))).out).toContain(`accept: { '${name}': `);
+    expect((await lightcone(rerun.replace('npx lightcone ', ''))).out).toMatch(new RegExp(`^FINDING \\d+  ${name}$`, 'm'));
   }
   const saved = await lightcone(`simulate ${strict} --scenario first.json`);
   expect([saved.code, saved.out]).toEqual([1, expect.stringContaining('the one that was saved, to the byte')]);

@@ -72,6 +72,17 @@ describe('a statement in Node.js', () => {
     expect(trace(writeProject({ ...ORM, [name]: text }), `${NODE} ${name}`).lines).toEqual([`${name}:3`, `${name}:4`]),
   );
 
+  it.each([
+    ['on its first line', '', ['shop.js:3', 'shop.js:4']],
+    ['that moves its lines', '\\n', [undefined, undefined]],
+  ])('has no wrong line in a file that a loader such as Jest has put in a wrapper %s', (_, separator, lines) => {
+    const loader = `const filename = require.resolve('../shop.js');
+      const text = '(function (require) {${separator}' + require('fs').readFileSync(filename) + '\\n})';
+      require('vm').runInThisContext(text, { filename })(require);`;
+    const folder = writeProject({ ...ORM, 'shop.js': SHOP, 'node_modules/loader.js': loader });
+    expect(trace(folder, `${NODE} node_modules/loader.js`).lines).toEqual(lines);
+  });
+
   it('is quoted from the start of its chain of calls', () => {
     const { frames } = trace(writeProject({ ...ORM, 'shop.js': SHOP }), `${NODE} shop.js`);
     expect(frames[1]).toMatchObject({ line: 4, code: 'await new Query(2).where().exec();' });

@@ -53,12 +53,21 @@ function createLocator(load: NodeJS.Require, folder: string): (site: NodeJS.Call
   const parsed = new Map<string, import('node:inspector').Debugger.ScriptParsedEventDataType>();
   const files = new Map<string, Pick<Position, 'path' | 'mapLink'> | null>();
   const pathOf = (name: string): string => (name.startsWith('file:') ? load('url').fileURLToPath(name) : load('path').resolve(name));
-  const listScripts = (): void => {
+  /** Lists the parsed scripts. Returns the text of the script with that id, if an id is given. */
+  const inspect = (scriptId?: string): string => {
+    let text = '';
     const session = new (load('inspector') as typeof import('node:inspector')).Session();
     session.connect();
     session.on('Debugger.scriptParsed', ({ params }) => parsed.set(params.hash, params).set(params.url.replace('file://', ''), params));
     session.post('Debugger.enable');
+    if (scriptId) session.post('Debugger.getScriptSource', { scriptId }, (error, result) => (text = error ? '' : result.scriptSource));
     session.disconnect();
+    return text;
+  };
+  // Jest 29 puts a file into a function that begins on the file's first line, which keeps the line numbers.
+  const isWrapped = (path: string, scriptId?: string): boolean => {
+    const [before = '\n', after] = fs.existsSync(path) ? inspect(scriptId).split(fs.readFileSync(path, 'utf8')) : [];
+    return after !== undefined && !before.includes('\n');
   };
   const hashOf = (text: string): string => load('crypto').createHash('sha256').update(text).digest('hex');
   // Node.js drops the byte order mark of an ES module.
@@ -68,10 +77,10 @@ function createLocator(load: NodeJS.Require, folder: string): (site: NodeJS.Call
   const findFile = (path: string, hash: string, isEval: boolean): Pick<Position, 'path' | 'mapLink'> | null => {
     if (!isEval && (path.includes('node_modules') || (fs.existsSync(path) && isAsOnDisk(path, hash)))) return { path };
     // A loader or a development server has compiled the script in memory, so only V8 has its source map.
-    if (!parsed.has(hash || path)) listScripts();
-    const { sourceMapURL = '', hasSourceURL = false } = parsed.get(hash || path) || {};
+    if (!parsed.has(hash || path)) inspect();
+    const { sourceMapURL = '', hasSourceURL = false, scriptId } = parsed.get(hash || path) || {};
     // Node.js adds a source URL when it strips types, which keeps the positions.
-    if (!sourceMapURL.startsWith('data:')) return hasSourceURL && !isEval ? { path } : null;
+    if (!sourceMapURL.startsWith('data:')) return !isEval && (hasSourceURL || isWrapped(path, scriptId)) ? { path } : null;
     const mapLink = `${folder}/${hash || `${process.pid}-${files.size}`}.link`;
     fs.writeFileSync(mapLink, `//# sourceMappingURL=${sourceMapURL}`);
     return { path, mapLink };
