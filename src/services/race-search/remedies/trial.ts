@@ -233,7 +233,7 @@ export class RemedyTrial {
     const errors = [...this.#loserErrors].filter((error, _, all) => error !== 'an error' || all.length === 1).join(' or ');
     const failure = `error ${serializationCodeOf(harmful)}`;
     if (this.#loserErrors.has(failure)) return retryAfter(failure);
-    const reaction = kind === 'duplicate number' ? 'retry with a new number' : 'respond as if that request had come second';
+    const reaction = kind === 'duplicate number' ? 'retry with a new number' : 'send your usual response for that case';
     return `The later write then fails with ${errors}: catch it, ${harmful?.isInTransaction === true ? 'roll back, ' : ''}and ${reaction}.`;
   }
 
