@@ -43,7 +43,7 @@ export function hideValuesOfStatement(statement: string, shown: ReadonlySet<stri
   return head + statement.slice(head.length).replace(COMMAND_TOKEN, (token, name?: string) => name ?? hide(token));
 }
 
-/** A route keeps the words of its operation's name, which the report shows anyway. */
+/** Splits operation names into lowercase words. Routes keep these words, because the report already shows the names. */
 const wordsOf = (operations: readonly string[]): ReadonlySet<string> =>
   new Set(operations.flatMap((name) => name.split(/(?=[A-Z])/)).map((word) => word.toLowerCase()));
 

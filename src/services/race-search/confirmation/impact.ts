@@ -40,7 +40,7 @@ function needsEmptyTable({ profiles }: Survey, { cycle, objection }: Conflict, d
   const { step, access } = cycle.opening.from;
   const { conditions, greatestOf, isExistenceCheck } = outlineOfStep(step);
   if (hasKeys(step.peer) || conditions?.length !== 0) return false;
-  // A row count that enforces a limit or gives the next number is not an emptiness test: that race also occurs in a non-empty table.
+  // Code may count rows to enforce a limit or pick the next number. Such a race does not need an empty table.
   const hasWrongNumber = discrepanciesOf(difference).some(({ fields }) => fields.some(({ actual }) => /\d/.test(String(actual))));
   const testsEmptiness = isExistenceCheck || !(hasExtraSuccess(objection) || hasWrongNumber);
   const isEmpty = (step.isEmpty || step.countsZero === true) && greatestOf === null && testsEmptiness;

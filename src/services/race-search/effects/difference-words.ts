@@ -36,7 +36,7 @@ function subjectOf({ kind, store, title }: Fact): string {
   return kind === 'read' ? `a later ${title} gets` : `${title} has`;
 }
 
-/** Lists the new values that an extra update wrote, to follow the count of changed rows. Empty if the line is not an update. */
+/** Formats the values that an extra update wrote, as a suffix for the count of rows. Empty if the line is not an update. */
 function changeInWords(line: Line | undefined): string {
   if (line?.fact.kind !== 'updated') return '';
   const before = leavesOf(line.fact.before, line.fact.scope);

@@ -27,8 +27,8 @@ export type FindingKind = (typeof findingKinds)[number];
 
 /**
  * The kinds of damage, the worst first. `amount` is a wrong amount, an exceeded limit or a wrong outside call. `data` is duplicated or
- * lost data, `counter` any other wrong number, and `log` a wrong row that no request reads. The last two are minor: a race that needs an
- * empty table, and a server error for the losing request with no wrong data.
+ * lost data, `counter` any other wrong number, and `log` a wrong row that no request reads. Two kinds are minor: `empty-table` (the race
+ * needs an empty table) and `server-error` (the losing request fails, but no data is wrong).
  */
 export const impacts = ['amount', 'data', 'counter', 'other', 'log', 'empty-table', 'server-error'] as const;
 

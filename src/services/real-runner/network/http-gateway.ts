@@ -126,7 +126,7 @@ export async function asStep<Answer extends Pick<HttpResponse, 'status' | 'body'
     );
     return (await tap.answer(link, asked, { ...reader.take(request), ...stepOrigin })) ? answer : null;
   } finally {
-    // `Successions` keeps this link, and would avoid attributing statements to its request while `isAwaiting` is set.
+    // `Successions` still references this link, and would otherwise treat its request as blocked on this call.
     link.isAwaiting = false;
     tap.links.delete(link);
   }

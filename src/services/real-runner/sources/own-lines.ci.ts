@@ -73,9 +73,9 @@ describe('a statement in Node.js', () => {
   );
 
   it.each([
-    ['on its first line', '', ['shop.js:3', 'shop.js:4']],
-    ['that moves its lines', '\\n', [undefined, undefined]],
-  ])('has no wrong line in a file that a loader such as Jest has put in a wrapper %s', (_, separator, lines) => {
+    ['has its line if the wrapper adds no lines', '', ['shop.js:3', 'shop.js:4']],
+    ['has no line if the wrapper shifts the lines', '\\n', [undefined, undefined]],
+  ])('in a file that a loader such as Jest wraps in a function %s', (_, separator, lines) => {
     const loader = `const filename = require.resolve('../shop.js');
       const text = '(function (require) {${separator}' + require('fs').readFileSync(filename) + '\\n})';
       require('vm').runInThisContext(text, { filename })(require);`;

@@ -132,7 +132,7 @@ function preload(load: NodeJS.Require, folder: string, marker: string, log: stri
   const currentOrigin = (): Origin => {
     const { stackTraceLimit, prepareStackTrace } = Error;
     const parent = origins.get(hooks.executionAsyncResource());
-    // Restart the chain of origins to bound memory in an endless loop. Store no frames: their `this` values would retain the old chain.
+    // Drop the parent, so that an endless loop uses bounded memory. Drop the frames too: their `this` objects keep old origins alive.
     if (parent && parent.depth >= 2000) return { sites: [], depth: 0 };
     try {
       Object.assign(Error, { stackTraceLimit: 60, prepareStackTrace: (_error: Error, sites: unknown) => sites });

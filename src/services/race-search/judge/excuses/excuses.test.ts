@@ -685,7 +685,7 @@ describe('two acknowledged calls with the effect of one are a finding if they', 
     ['available_quantity', 'wrong results'],
     ['in_stock', 'same-end-state'],
     ['unread', 'same-end-state'],
-  ])('lower %s from 1 to 0, which gives %s', (name, verdict) => {
+  ])('sell the last item of a stock (%s falls from 1 to 0: %s)', (name, verdict) => {
     expect(judge(bothAcknowledged(spend, spent({ [name]: 1 }, { [name]: 0 })))).toEqual([verdict]);
   });
 
