@@ -33,6 +33,15 @@ export function readBuildInputs(): readonly (string | Buffer)[] {
   return [process.arch, libc.stdout, ...files.sort().map((name) => readFileSync(join(sourceFolder(), name)))];
 }
 
+/** Returns the path of the program that skips time, in the user's cache folder. */
+export function buildSupervisor(): string {
+  if (process.arch !== 'x64') throw new Error(`this needs x86-64, not ${process.arch}`);
+  const programIn = (folder: string): string => join(folder, 'skip-time');
+  return programIn(
+    findOrFillFolder('skip-time', readBuildInputs(), (draft) => compile('skip-time.c', programIn(draft), ['-fno-stack-protector'])),
+  );
+}
+
 /** Returns the path of the library, in the user's cache folder. */
 export function buildPreload(name: (typeof PRELOADS)[number]): string {
   const libraryIn = (folder: string): string => join(folder, `${name}.so`);

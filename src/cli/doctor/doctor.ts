@@ -1,10 +1,11 @@
 /**
  * `lightcone doctor` lists the systems that can be tested on this machine, the faults that are not possible, the
- * databases that simulated services get, and the commands that install what is missing.
+ * databases that simulated services get, whether `check` can skip time, and the commands that install what is missing.
  */
 import { exitCodes } from '../../base/core/index.ts';
 import { doctor, systems } from '../../clusters/adapters/index.ts';
 import { faultTools } from '../../clusters/nemesis/index.ts';
+import { whyNoSkipping } from '../../services/real-runner/index.ts';
 import { diagnoseEngine, type EngineDiagnosis, simulatedNames } from '../../services/simulated-runner/index.ts';
 import { type Arguments, suggestion, usageError } from '../shell/arguments.ts';
 import { listed } from '../shell/listed.ts';
@@ -16,7 +17,7 @@ export const doctorVerb: Verb = {
   positionals: [{ name: 'system', required: false, summary: 'check only this system' }],
   options: [{ name: 'json', kind: 'flag', summary: 'print the result as JSON' }],
   examples: [['doctor', 'checks every built-in system; the exit code is 5 if something is missing']],
-  run: async (args, io) => diagnose(args, io),
+  run: diagnose,
 };
 
 function showEngines(io: Io, engines: readonly EngineDiagnosis[]): void {
@@ -29,7 +30,7 @@ function showEngines(io: Io, engines: readonly EngineDiagnosis[]): void {
   }
 }
 
-function diagnose(args: Arguments, io: Io): number {
+async function diagnose(args: Arguments, io: Io): Promise<number> {
   const [only] = args.positionals;
   if (only !== undefined && !Object.hasOwn(systems, only))
     throw usageError(`there is no system ${JSON.stringify(only)}; ${suggestion(only, Object.keys(systems))}`, { system: only });
@@ -40,10 +41,11 @@ function diagnose(args: Arguments, io: Io): number {
   const packages = [...new Set([...missing.map((requirement) => requirement.package), ...forEngines])];
   const install = packages.length === 0 ? null : `apt-get install -y --no-install-recommends ${packages.join(' ')}`;
   const faults = faultTools();
+  const skippedTime = { lacks: await whyNoSkipping() };
   if (args.has('json'))
     io.out(
       JSON.stringify(
-        { node: process.version, platform: `${process.platform}-${process.arch}`, systems: found, install, faults, engines },
+        { node: process.version, platform: `${process.platform}-${process.arch}`, systems: found, install, faults, engines, skippedTime },
         null,
         2,
       ),
@@ -65,6 +67,9 @@ function diagnose(args: Arguments, io: Io): number {
     const wide = Math.max(...names.map((name) => name.length)) + 2;
     for (const { fault, lacks } of cannot) io.out(`  ${fault.padEnd(wide)}${lacks}`);
     showEngines(io, engines);
+    const ofCheck =
+      skippedTime.lacks === null ? 'skips time' : `waits in real time, and tries no stalls or periodic work: ${skippedTime.lacks}`;
+    if (only === undefined) io.out(wrapped(`On real processes, \`check\` ${ofCheck}.`, '', io.width));
     if (install !== null)
       io.out(`To install what is missing (Debian, Ubuntu): ${install}\nSome of these packages start a server: stop and disable it.`);
   }

@@ -92,7 +92,7 @@ export interface RetrySchedule {
   readonly kind: 'retry';
   readonly aim: Aim;
   /** The name of a fault in `FAULTS`. */
-  readonly fault: 'kill' | 'reset' | 'stall' | 'lag';
+  readonly fault: 'kill' | 'reset' | 'stall' | 'lag' | 'timeout' | 'outage' | 'lost-commit' | 'serialization-failure';
   readonly waitMs: number;
 }
 
@@ -118,7 +118,19 @@ export interface RedeliverySchedule {
   readonly repetition?: Repetition;
 }
 
-export type Schedule = SerialSchedule | OverlapSchedule | TogetherSchedule | RetrySchedule | RedeliverySchedule;
+/** No call runs. Time passes in coarse steps for `travelMs`. With an `aim`, only the periodic job that then takes this step counts. */
+export interface PeriodicSchedule {
+  readonly kind: 'periodic';
+  readonly travelMs: number;
+  readonly aim?: Aim;
+  /** The service that has the job, and the data that the job writes, as in the `writes` of a step. */
+  readonly service?: string;
+  readonly data?: readonly string[];
+  /** Only the first instance of each service runs. */
+  readonly hasOneInstance?: true;
+}
+
+export type Schedule = SerialSchedule | OverlapSchedule | TogetherSchedule | RetrySchedule | RedeliverySchedule | PeriodicSchedule;
 
 export interface Experiment {
   /** Absent: the state that `prepare` has left. */
@@ -232,8 +244,10 @@ export interface Outcome {
   readonly steps: readonly ServiceStep[];
   /** Null if the schedule has no aim, or its step never came. */
   readonly hit: { readonly step: ServiceStep; readonly request: number } | null;
-  /** How long the first call was held. */
+  /** How long the first call was held. For periodic work: the time until the job, or else until the end. */
   readonly heldMs: number;
+  /** On real processes, after a stall: whether the service has waited for the held step until its answer came. */
+  readonly stall?: 'resumed' | 'gave-up';
   /** Another call could not end while the first was held. */
   readonly wasBlocked: boolean;
   /** On real processes: that call had the same login, and waited for the lock of its session. `possible`: it waited before its first step, for an unknown reason. */

@@ -15,6 +15,7 @@ export {
   type OperationCall,
   type Outcome,
   type OutsideCall,
+  type PeriodicSchedule,
   type RedeliverySchedule,
   type Refusal,
   type Repetition,
@@ -45,6 +46,7 @@ export {
   type ExperimentWorker,
   REAL_TIME_ABILITIES,
   type Runner,
+  SKIPPED_TIME_ABILITIES,
   type Timing,
   type Work,
 } from './runner.ts';
@@ -54,7 +56,7 @@ export type { GatedClient, GroupResult, RecordedRequest, Stage } from './stage.t
 export { LOGIN_ADVICE, Logins } from './state/logins.ts';
 export { snapshotState } from './state/state-snapshot.ts';
 export { resetState, StubWrites } from './state/test-state.ts';
-export { type Sender, StepControl, type StepEffect, signaturesOf } from './step-control.ts';
+export { isFailure, type Sender, StepControl, type StepEffect, type StepFailure, signaturesOf } from './step-control.ts';
 export { CARRIERS, chooseFrames, selectCallers, type TracedStatement, type TracedStep, withLines } from './step-lines.ts';
 export { StoredCode } from './stored-code.ts';
 export type { Edit, RequestOptions, Rival, RivalSender, SentField, Variation } from './variation.ts';

@@ -38,8 +38,21 @@ export type Work<T> = Generator<ExperimentRequest, T, ExperimentReply>;
  * Every runner orders requests and holds steps. With `skip-time`, minutes of waiting cost nothing, and processes can be `rested`.
  * With `slow-rows`, the statements of a database can overlap, and can be made to pause after each row that they write.
  */
-export type Ability = 'kill' | 'reset' | 'stall' | 'lag' | 'together' | 'slow-rows' | 'redelivery' | 'skip-time';
-export const REAL_TIME_ABILITIES: readonly Ability[] = ['kill', 'reset', 'together', 'slow-rows', 'redelivery'];
+export type Ability =
+  | 'kill'
+  | 'reset'
+  | 'fail'
+  | 'stall'
+  | 'timeout'
+  | 'periodic'
+  | 'lag'
+  | 'together'
+  | 'slow-rows'
+  | 'redelivery'
+  | 'skip-time';
+export const REAL_TIME_ABILITIES: readonly Ability[] = ['kill', 'reset', 'fail', 'together', 'slow-rows', 'redelivery'];
+/** What real processes can do in addition where their time is skipped. */
+export const SKIPPED_TIME_ABILITIES: readonly Ability[] = ['stall', 'timeout', 'periodic'];
 
 export interface Timing {
   /** The date at which `setup` began, or earlier. Stored times from then on stand for "now". */
@@ -57,6 +70,8 @@ export interface Timing {
   /** How long the interruptions `stall` and `lag` last. */
   readonly stallMs: number;
   readonly lagMs: number;
+  /** On real processes: a stall lasts until the lease has expired, but no longer than this. */
+  readonly longestStallMs?: number;
   /** How long background work is waited for. */
   readonly longWaitMs: number;
   /** How long a service gets to mend the damage of an interruption. */

@@ -24,10 +24,10 @@ const SLOW_ROWS_MS = 2 * SLOW_STATEMENT_MS + 1000;
 
 export class Group {
   hit: Outcome['hit'] = null;
+  heldMs = 0;
   readonly #stage: Stage;
   readonly #calls: readonly OperationCall[];
   readonly #answers = new Set<Answer>();
-  #heldMs = 0;
   #wasBlocked = false;
 
   constructor(stage: Stage, calls: readonly OperationCall[]) {
@@ -55,7 +55,7 @@ export class Group {
     await steer();
     for (const { id } of this.#calls) await this.#finish(id);
     this.#stage.control.release();
-    return { answers: [...this.#answers], hit: this.hit, heldMs: this.#heldMs, wasBlocked: this.#wasBlocked };
+    return { answers: [...this.#answers], hit: this.hit, heldMs: this.heldMs, wasBlocked: this.#wasBlocked };
   }
 
   /** Returns false if the time is up first. */
@@ -128,7 +128,7 @@ export class Group {
       if (await this.#finish(id, (hold.forMs - leadMs) / others.length)) await stage.sleep(settleMs);
       else this.#wasBlocked = true;
     }
-    this.#heldMs = Math.ceil(stage.nowMs - startMs);
+    this.heldMs = Math.ceil(stage.nowMs - startMs);
     stage.control.release();
     for (const { id } of others) await this.untilAtRest(id, LONGEST_GATE_MS / others.length);
   }

@@ -50,8 +50,15 @@ export interface Stage {
   callerOf(id: number): GatedClient;
   /** Starts a call of the group. Its first request waits at the gate. `delayMs` is added to its timeout. */
   begin(call: OperationCall, delayMs: number): void;
-  /** Lets the services run for `ms`. In real time, also waits until they are idle, and may return early if no job is left. */
-  sleep(ms: number): Promise<void>;
+  /** Lets the services run for `ms`. In real time, also waits until they are idle, and may return early: if `isOver`, or if no job is left. */
+  sleep(ms: number, isOver?: () => boolean): Promise<void>;
+  /** Present with the ability `periodic`. */
+  readonly timers?: {
+    /** Lets the time pass in steps of up to five minutes. It ends early if that takes too long. */
+    travel(ms: number): Promise<void>;
+    /** Stops all but the first instance of each service, until the end of the experiment. */
+    keepOneInstance(): Promise<void>;
+  };
   /** Waits for `ms` only, so a statement or request may still be running afterwards. */
   pause(ms: number): Promise<void>;
   /** Resolves with false if the time is up first. */

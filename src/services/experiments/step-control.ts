@@ -1,7 +1,7 @@
 /**
  * Records the steps of the services, and decides which are held. For each statement or outside call, a runner:
  *
- * 1. asks `holdsRequest` before the request goes to its peer;
+ * 1. asks `effectOnRequest` before the request goes to its peer;
  * 2. calls `record` when the answer has come, and asks `effectOn` before the service gets that answer;
  * 3. carries a hold out on its own transport, and gives `addHold` the function that ends the hold.
  */
@@ -10,7 +10,12 @@ import type { Aim, ServiceStep } from '../steps/index.ts';
 import { describeExchanges, type StepContent } from '../stores/index.ts';
 import type { ServiceRequest } from '../wire/index.ts';
 
-export type StepEffect = 'hold' | 'kill' | 'reset';
+/** `outage` refuses an outside call. The others fail the statement if the aim `isBefore`, and otherwise the commit of its transaction. */
+const FAILURES = ['outage', 'cut', 'conflict'] as const;
+export type StepFailure = (typeof FAILURES)[number];
+export type StepEffect = 'hold' | 'kill' | 'reset' | StepFailure;
+
+export const isFailure = (effect: StepEffect | null): effect is StepFailure => FAILURES.some((each) => each === effect);
 
 interface Armed extends Aim {
   readonly effect: StepEffect;
@@ -65,9 +70,9 @@ export class StepControl {
     this.#armed = { ...aim, occurrence: aim.occurrence + (this.#occurrences.get(aim.signature) ?? 0), effect, onHit };
   }
 
-  holdsRequest(sender: Sender, peer: string, request: ServiceRequest): boolean {
-    if (sender.isBackground && this.postponesBackground) return true;
-    return this.#armed?.isBefore === true && this.effectOn(this.#nextStep(sender, describeExchanges(peer, request), 0)) !== null;
+  effectOnRequest(sender: Sender, peer: string, request: ServiceRequest): StepEffect | null {
+    if (sender.isBackground && this.postponesBackground) return 'hold';
+    return this.#armed?.isBefore === true ? this.effectOn(this.#nextStep(sender, describeExchanges(peer, request), 0)) : null;
   }
 
   /** Whether the commit of this request has to wait, because only its answer shows whether it is the step that is aimed at. */

@@ -16,8 +16,18 @@ import type {
 import type { ServiceStep } from '../steps/index.ts';
 
 /** The kinds of finding that only faults produce. They are prefixes of finding names, so they must not change. */
-export const faultFindingKinds = ['retry', 'redelivery'] as const;
-export type FaultCause = 'expired lock' | 'stale replica' | 'repeated effect' | 'unfinished work' | 'repeated delivery';
+export const faultFindingKinds = ['retry', 'redelivery', 'periodic'] as const;
+export type FaultCause =
+  | 'expired lock'
+  | 'stale replica'
+  | 'repeated effect'
+  | 'unfinished work'
+  | 'repeated delivery'
+  | 'expired lease'
+  | 'retry after timeout'
+  | 'retry after failure'
+  | 'retried transaction'
+  | 'job on each instance';
 
 /** An experiment with its outcome. */
 export interface Trial<S extends Schedule = Schedule> {
@@ -31,20 +41,40 @@ export interface Fault {
   readonly askedBy: readonly string[];
   /** If the runner lacks `ability`, the report lists the operations as not tested, followed by the phrase `words`. */
   readonly needs: { readonly ability: Ability; readonly words: string };
+  /** On real processes, the list of places has an entry of this kind for each step at which the fault was tried. */
+  readonly placeKind?: 'stall' | 'failure' | 'periodic';
+  /** The service gets the answer to each step that has taken effect, so it has no reason to send a notification twice. */
+  readonly losesNoAnswer?: true;
   isIn(experiment: Experiment): boolean;
+}
+
+/** What the search provides to a fault for one hold of a pair. The outcomes have no routine steps. */
+export interface OverlapSearch {
+  /** The runs that the held call and the other call have alone, and their overlap without the fault. */
+  readonly alone: Outcome;
+  readonly other: Outcome;
+  readonly overlap: Outcome;
+  /** In that overlap, the other call has waited or was refused. */
+  readonly meetsLock: boolean;
+  readonly timing: Timing;
+  /** Attempts the overlap in which the other call begins after that time. */
+  attempt(leadMs: number): Work<Outcome | null>;
 }
 
 /** Lengthens the hold of an overlap, which is still run, judged and described as an overlap. */
 export interface OverlapFault extends Fault {
   readonly cause: FaultCause;
-  /** The durations to try for the hold at `step` before the other call begins. Empty if the fault does not apply to the step. */
-  leadsAt(step: ServiceStep, seen: { readonly alone: Outcome; readonly meetsLock: boolean }, timing: Timing): readonly number[];
+  /** Attempts the fault's experiments for the hold at `step`, if it applies there. */
+  casesAt(step: ServiceStep, search: OverlapSearch): Work<void>;
 }
 
 /** Disturbs the first call of an experiment, and has a schedule of its own. */
 export interface CallFault<S extends Schedule = Schedule> extends Fault {
-  /** `interrupts`: the call may fail, and is then retried. `repeats`: a request is redelivered, which requires `atLeastOnce`. */
-  readonly effect: 'interrupts' | 'repeats';
+  /**
+   * `interrupts`: the call may fail, and is then retried. `repeats`: a request is redelivered, which requires `atLeastOnce`.
+   * `waits`: there is no call, and the cases are those of the whole program.
+   */
+  readonly effect: 'interrupts' | 'repeats' | 'waits';
   /** If undefined, the fault's findings are named like those of an overlap. */
   readonly findingKind: (typeof faultFindingKinds)[number] | undefined;
   /** Generates and attempts the fault's experiments for one operation. */
@@ -54,7 +84,7 @@ export interface CallFault<S extends Schedule = Schedule> extends Fault {
   judge<Objection>(trial: Trial<S>, oracle: Oracle<Objection>): Work<Objection | null>;
   /** The same schedule with more time for the service to recover. */
   withLongerWait?(schedule: S, ms: number): S;
-  diagnose(steps: BlameableSteps): { readonly kind: FaultCause } & Record<'first' | 'harmful', ServiceStep | undefined>;
+  diagnose(steps: BlameableSteps, trial: Trial<S>): { readonly kind: FaultCause } & Record<'first' | 'harmful', ServiceStep | undefined>;
   /** The clause that follows "when" in the finding's headline. */
   circumstance(trial: Trial<S>): string;
   /** `reference` is the schedule of the run with which the trial was compared. */
@@ -107,6 +137,8 @@ export interface FaultSearch extends Attempts {
   readonly abilities: readonly Ability[];
   /** Builds a serial experiment of the actions. Its prefix has the prerequisites of the first action, and then `furtherNeeds`. */
   groupOf(actions: readonly Action[], furtherNeeds?: readonly Action[]): Experiment;
+  /** Builds an experiment without calls. Its prefix has each operation that adds or changes data. */
+  afterAllOperations(): Experiment;
   /** Runs an experiment without judging it. */
   run(experiment: Experiment): Work<Outcome>;
   /** The steps without routine work, such as polls. `pathOf` also treats a write that only renews a timestamp as a read. */
@@ -127,6 +159,10 @@ export interface Oracle<Objection> {
   serialRun(turns: readonly Turn[]): Experiment;
   /** Expects that one of these experiments has the same effects and the same successful calls. */
   expectOneOf(experiments: readonly Experiment[]): Work<Objection | null>;
+  /** As `expectOneOf`, but only a repeated effect is certain to be wrong. */
+  expectNoRepetition(experiments: readonly Experiment[]): Work<Objection | null>;
+  /** Expects that no effect of `reference` on that data has happened more often. Other differences do not count. */
+  expectNoDuplicates(reference: Trial, data: readonly string[]): Work<Objection | null>;
   /** Call after `expectOneOf`. Expects each generated value in the answer to be stored as in the matching run. */
   expectStoredAnswer(): Objection | null;
   expectAnswerOf(reference: Trial): Work<Objection | null>;

@@ -3,4 +3,14 @@ export type { Attempts, CallFault, FaultCause, FaultFailure, FaultWords, Operati
 export { faultFindingKinds } from './fault.ts';
 export { isWriting } from './interruption.ts';
 export { noRequestToRepeat } from './redelivery/cases.ts';
-export { CALL_FAULTS, faultOf, faultsAskedBy, isKindOfRepetition, needsOfExperiment, OVERLAP_FAULTS, overlapFaultOf } from './table.ts';
+export {
+  CALL_FAULTS,
+  FAULTS,
+  faultOf,
+  faultsAskedBy,
+  isKindOfRepetition,
+  needsOfExperiment,
+  OVERLAP_FAULTS,
+  overlapFaultOf,
+} from './table.ts';
+export { isFenced } from './takeover.ts';

@@ -4,20 +4,22 @@ import {
   Group,
   type OperationCall,
   type RetrySchedule,
+  SKIPPED_TIME_ABILITIES,
   type Stage,
   type StepEffect,
   type Timing,
   type Turn,
 } from '../experiments/index.ts';
-import type { ServiceStep } from '../steps/index.ts';
-import type { CallFault, Fault, FaultSearch, Trial } from './fault.ts';
+import { hasEffect, type ServiceStep } from '../steps/index.ts';
+import { hasKeys, isEmbedded } from '../stores/index.ts';
+import type { CallFault, Fault, FaultCause, FaultSearch, Trial } from './fault.ts';
 
 interface Interruption extends Omit<Fault, 'isIn'> {
   readonly name: RetrySchedule['fault'];
-  /** The steps of `path` to which the fault applies. `alone` is the run without the fault. */
+  /** The steps of `path` to which the fault applies, with `isBefore` if it hits their requests. `alone` is the run without the fault. */
   stepsIn(path: readonly ServiceStep[], alone: Trial, search: FaultSearch): Iterable<ServiceStep>;
   /** Injects the fault. `runCall` runs the call and applies `effect` to the target step. A hold lasts until `whileHeld` resolves. */
-  inject(stage: Stage, runCall: (effect: StepEffect, whileHeld?: () => Promise<void>) => Promise<void>): Promise<void>;
+  inject(stage: Stage, runCall: (effect: StepEffect, whileHeld?: (step: ServiceStep) => Promise<void>) => Promise<void>): Promise<void>;
   /** One sentence about what happened at the step. */
   event(trial: Trial, timing: Timing): string;
   /** `participle` replaces "interrupted" in the headline, and `side` replaces it in the label of the run with the fault. */
@@ -25,13 +27,26 @@ interface Interruption extends Omit<Fault, 'isIn'> {
   readonly side?: string;
   firstResult?(trial: Trial): string | undefined;
   readonly restartsProcess?: true;
+  /** The cause of a repeated effect, if the fault has a cause of its own. */
+  causeOfRepetition?(trial: Trial): FaultCause | undefined;
 }
 
 export const isWriting = ({ writes, kind, isEmpty }: ServiceStep): boolean =>
   writes.length > 0 || (['script', 'lock', 'job', 'commit'].includes(kind) && !isEmpty);
 
-export const afterStep = ({ outcome }: Trial, event: string): string =>
-  `After ${outcome.hit?.step.text}, ${event}.${outcome.answers.length > 1 ? ' The client tries again.' : ''}`;
+export const withRetry = ({ outcome }: Trial, event: string): string =>
+  event + (outcome.answers.length > 1 ? ' The client tries again.' : '');
+
+export const afterStep = (trial: Trial, event: string): string => withRetry(trial, `After ${trial.outcome.hit?.step.text}, ${event}.`);
+
+/** The effective writes of each transaction that a database server has committed. */
+export function transactionsIn(path: readonly ServiceStep[]): readonly (readonly ServiceStep[])[] {
+  const commits = path.filter(({ kind, peer, isRollback }) => kind === 'commit' && !isRollback && !isEmbedded(peer) && !hasKeys(peer));
+  const commitOf = (write: ServiceStep): ServiceStep | undefined =>
+    commits.find((commit) => commit.connection === write.connection && path.indexOf(commit) > path.indexOf(write));
+  const writes = path.filter((step) => step.isInTransaction && hasEffect(step));
+  return commits.map((commit) => writes.filter((write) => commitOf(write) === commit));
+}
 
 /** The failed request may have done nothing or everything. Then the client has tried again, if it saw a failure. */
 export function retryOrders({ experiment, outcome }: Trial<RetrySchedule>): readonly (readonly Turn[])[] {
@@ -55,18 +70,22 @@ export const interruption = (fault: Interruption): CallFault<RetrySchedule> => (
     const experiment = search.groupOf([{ operation: search.profile.operation, variant: 0 }]);
     const alone = { experiment, outcome: yield* search.run(experiment) };
     const waitMs = Math.max(search.timing.retryMs, experiment.calls[0]?.settleMs ?? 0);
-    for (const { signature, occurrence } of fault.stepsIn(search.pathOf(alone.outcome).filter(search.mayAimAt), alone, search)) {
-      const schedule = { kind: 'retry', aim: { signature, occurrence }, fault: fault.name, waitMs } as const;
+    const path = search.pathOf(alone.outcome).filter(search.mayAimAt);
+    for (const { signature, occurrence, isBefore } of fault.stepsIn(path, alone, search)) {
+      const schedule = { kind: 'retry', aim: { signature, occurrence, ...(isBefore && { isBefore }) }, fault: fault.name, waitMs } as const;
       const outcome = yield* search.attempt({ ...experiment, schedule });
       if (fault.restartsProcess && outcome?.hit) search.learnStartUp(outcome);
     }
   },
   run(stage, calls, { aim, waitMs }) {
     const [group, call] = [new Group(stage, calls), calls[0] as OperationCall];
-    return group.run(stage.timing.stallMs, async () => {
+    const { stallMs, longestStallMs = stallMs } = stage.timing;
+    return group.run(SKIPPED_TIME_ABILITIES.includes(fault.needs.ability) ? longestStallMs : stallMs, async () => {
       await fault.inject(stage, async (effect, whileHeld) => {
         await group.runUntilHit(call, aim, effect);
-        if (group.hit !== null) await whileHeld?.();
+        const startMs = stage.nowMs;
+        if (group.hit !== null) await whileHeld?.(group.hit.step);
+        if (stage.isRealTime && whileHeld !== undefined) group.heldMs = stage.nowMs - startMs;
         stage.control.release();
         await group.untilAtRest(call.id);
       });
@@ -77,10 +96,16 @@ export const interruption = (fault: Interruption): CallFault<RetrySchedule> => (
     });
   },
   *judge(trial, oracle) {
-    return (yield* oracle.expectOneOf(retryOrders(trial).map(oracle.serialRun))) ?? oracle.expectStoredAnswer();
+    const [orders, { stall, heldMs }] = [retryOrders(trial).map(oracle.serialRun), trial.outcome];
+    if (stall === undefined && fault.needs.ability !== 'fail') return (yield* oracle.expectOneOf(orders)) ?? oracle.expectStoredAnswer();
+    // Time alone may change the data, as when an order expires.
+    const slow = heldMs > 0 ? orders.map((order) => ({ ...order, settleMs: order.settleMs + heldMs })) : [];
+    return yield* oracle.expectNoRepetition([...orders, ...slow]);
   },
   withLongerWait: (schedule, ms) => ({ ...schedule, waitMs: schedule.waitMs + ms }),
-  diagnose({ before, after, repeated, hasMoreMissingThanExtra, isWrite, isDamaging }) {
+  diagnose({ before, after, repeated, hasMoreMissingThanExtra, isWrite, isDamaging }, trial) {
+    const own = fault.causeOfRepetition?.(trial);
+    if (repeated !== undefined && own !== undefined) return { kind: own, first: before.at(-1), harmful: repeated };
     if (repeated !== undefined && !hasMoreMissingThanExtra) return { kind: 'repeated effect', first: undefined, harmful: repeated };
     const first = before.findLast(isWrite) ?? before.at(-1);
     return { kind: 'unfinished work', first, harmful: after.find(isDamaging) ?? after.find(isWrite) };

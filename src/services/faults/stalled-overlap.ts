@@ -1,19 +1,50 @@
 /** A call that holds a lock stalls until the lock has expired. Then another call runs. */
-import { hasLead } from '../experiments/index.ts';
-import type { OverlapFault } from './fault.ts';
+import { hasLead, type Outcome, type Work } from '../experiments/index.ts';
+import { hasEffect, type ServiceStep } from '../steps/index.ts';
+import { hasKeys, isEmbedded } from '../stores/index.ts';
+import type { OverlapFault, OverlapSearch } from './fault.ts';
 import { stall } from './stall.ts';
+
+/** On real processes: for a lock of unknown length. They outlast one minute and a quarter of an hour. */
+const UNKNOWN_LEADS_MS = [70_000, 970_000];
+const MARGIN_MS = 1000;
+/** The part of the holder's own timeout for which it is stalled, so that it still goes on. */
+const SHARE_OF_TIMEOUT = 0.8;
+
+/** Whether the other call has waited, or has left some of its usual work out. A call may answer with success although it found the lock. */
+function isKeptOut({ wasBlocked, steps, answers }: Outcome, alone: Outcome): boolean {
+  const done = new Set(steps.flatMap((step) => (step.isDuringHold && hasEffect(step) ? step.signature : [])));
+  const isRefused = alone.answers[0]?.ok === true && answers.some(({ id, ok }) => id === alone.answers[0]?.id && !ok);
+  return wasBlocked || isRefused || alone.steps.some((step) => hasEffect(step) && !done.has(step.signature));
+}
+
+function* tryOnRealProcesses(step: ServiceStep, { alone, other, overlap, timing, attempt }: OverlapSearch): Work<void> {
+  const lockMs = alone.steps.findLast((each) => each.lockMs !== undefined && each.atUs < step.atUs)?.lockMs;
+  const isRead = step.kind === 'read' && !hasKeys(step.peer) && !isEmbedded(step.peer);
+  if (!(step.kind === 'call' || (isRead && lockMs !== undefined)) || !isKeptOut(overlap, other)) return;
+  const leads = lockMs === undefined ? UNKNOWN_LEADS_MS : [lockMs + MARGIN_MS].filter((ms) => ms <= (timing.longestStallMs ?? 0));
+  for (const leadMs of leads) {
+    const outcome = yield* attempt(leadMs);
+    const shorterMs = MARGIN_MS * Math.floor((SHARE_OF_TIMEOUT * (outcome?.heldMs ?? 0)) / MARGIN_MS);
+    if (outcome?.stall === 'gave-up' && lockMs === undefined && shorterMs > 0) yield* attempt(shorterMs);
+    if (outcome?.stall !== 'resumed' || !isKeptOut(outcome, other)) return;
+  }
+}
 
 export const stalledOverlap: OverlapFault = {
   name: 'stalled-overlap',
   askedBy: stall.askedBy,
   needs: stall.needs,
+  placeKind: 'stall',
   cause: 'expired lock',
   // With a single call, the lead is no fault: it only gives the call's job time to start.
   isIn: (experiment) => hasLead(experiment) && experiment.calls.length > 1,
-  leadsAt(step, { alone, meetsLock }, { stallMs }) {
-    if (!meetsLock || step.isInTransaction) return [];
+  *casesAt(step, search) {
+    const { stallMs, longestStallMs } = search.timing;
+    if (longestStallMs !== undefined) return yield* tryOnRealProcesses(step, search);
+    if (!search.meetsLock || step.isInTransaction) return;
     // The stall has to outlast the lock, but not the timeout of the held step. Redis commands state the expiry of their locks.
-    const lockMs = alone.steps.find((each) => each.lockMs !== undefined)?.lockMs ?? Number.POSITIVE_INFINITY;
-    return lockMs <= stallMs ? [lockMs + 1] : [stallMs / 2, stallMs];
+    const lockMs = search.alone.steps.find((each) => each.lockMs !== undefined)?.lockMs ?? Number.POSITIVE_INFINITY;
+    for (const leadMs of lockMs <= stallMs ? [lockMs + 1] : [stallMs / 2, stallMs]) yield* search.attempt(leadMs);
   },
 };

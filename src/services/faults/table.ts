@@ -3,16 +3,33 @@ import type { Ability, Experiment } from '../experiments/index.ts';
 import type { CallFault, Fault, OverlapFault } from './fault.ts';
 import { kill } from './kill.ts';
 import { lag } from './lag.ts';
+import { lostCommit } from './lost-commit.ts';
+import { outage } from './outage.ts';
+import { periodic } from './periodic.ts';
 import { redelivery } from './redelivery.ts';
 import { reset } from './reset.ts';
+import { serializationFailure } from './serialization-failure.ts';
 import { stall } from './stall.ts';
 import { stalledOverlap } from './stalled-overlap.ts';
+import { timeout } from './timeout.ts';
 
 /** In the order in which they are tried. */
-export const FAULTS: readonly (CallFault | OverlapFault)[] = [lag, kill, reset, stall, stalledOverlap, redelivery];
+export const FAULTS: readonly (CallFault | OverlapFault)[] = [
+  lag,
+  kill,
+  reset,
+  stall,
+  timeout,
+  outage,
+  serializationFailure,
+  lostCommit,
+  stalledOverlap,
+  redelivery,
+  periodic,
+];
 
 export const CALL_FAULTS = FAULTS.filter((fault) => 'run' in fault);
-export const OVERLAP_FAULTS = FAULTS.filter((fault) => 'leadsAt' in fault);
+export const OVERLAP_FAULTS = FAULTS.filter((fault) => 'casesAt' in fault);
 
 /** Returns undefined if the schedule only orders the calls: serial, overlapping or together. */
 export const faultOf = (experiment: Experiment): CallFault | undefined => CALL_FAULTS.find((fault) => fault.isIn(experiment));

@@ -4,7 +4,14 @@ import { plural } from '../../verdicts/report/index.ts';
 import type { Place } from '../race-search/index.ts';
 
 const STATES = { race: 'in the findings', tried: 'tried without a race', 'not-reached': 'not reached' } as const;
-const KINDS = { read: 'the read', 'lock-order': 'the first lock', 'half-done': 'the half-done work after the write' } as const;
+const KINDS = {
+  read: 'the read',
+  'lock-order': 'the first lock',
+  'half-done': 'the half-done work after the write',
+  stall: 'a stall of the step',
+  failure: 'a failure of the step',
+  periodic: 'the periodic job with the step',
+} as const;
 
 /** Such as `pay (POST /pay): the read at shop.py:17`. */
 export function describePlace({ kind, operations, request, statement, source }: Place): string {

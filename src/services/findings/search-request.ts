@@ -19,7 +19,7 @@ export function checkOperationCount(program: NamedOperations): void {
 
 /** Throws LC_USAGE unless the comparison can give a finding of that name. */
 export function checkOnly(only: string | undefined, { operations }: NamedOperations): void {
-  if (only === undefined || /^(crash|stays-down)(:|$)/.test(only) || parseFindingName(only, { operations }) !== null) return;
+  if (only === undefined || /^(crash|stays-down|periodic)(:|$)/.test(only) || parseFindingName(only, { operations }) !== null) return;
   const [kind = '', label = ''] = only.split(':');
   const named = KINDS_WITH_OPERATIONS.includes(kind) && label !== '' ? label.split('+') : [];
   const missing = named.find((name) => !Object.hasOwn(operations, name));

@@ -1,6 +1,7 @@
 /** Runs the serial comparison in a session, and adds what only real processes know to its result. */
 import { intersects } from '../dependencies/index.ts';
-import type { Experiment, Outcome, RecordedOperations } from '../experiments/index.ts';
+import { type Experiment, type Outcome, type RecordedOperations, SKIPPED_TIME_ABILITIES } from '../experiments/index.ts';
+import { FAULTS } from '../faults/index.ts';
 import { Comparison, type ComparisonFinding, hasPendingRemedy } from '../race-search/index.ts';
 import { Limits, type ObservedRunner } from './limits.ts';
 import { compareInSessions } from './parallel/compare-in-sessions.ts';
@@ -63,13 +64,25 @@ export async function compare(
     const seesNoData = sqliteGaps.size > 0 && program.databases.length === 0 && !deployment.sqlite.isCompared;
     // Only the runs that confirm a finding are traced.
     const lacksLines = result.findings.some((each) => !each.isUnconfirmed && each.cause?.statements.some(({ source }) => !source));
+    const needsSkipping = FAULTS.some(
+      ({ name, needs }) => options.interruptions.includes(name) && SKIPPED_TIME_ABILITIES.includes(needs.ability),
+    );
+    const unskipped = needsSkipping && result.leftOut === undefined ? [limits.withoutSkipping ?? []].flat() : [];
+    const isAskedFor = result.findings.length === 0 && options.only?.startsWith('periodic') === true;
     return {
       ...result,
       notes: [...result.notes, ...(lacksLines ? [explainMissingLines(deployment.instances, program.services)] : [])],
       findings: result.findings.map(withRun),
       // Data that is not compared explains the other gaps.
-      gaps: [...new Set([...sqliteGaps, ...(seesNoData ? [] : result.gaps), ...limits.gaps])],
-      notTested: [...result.notTested, ...limits.notTested, ...limits.describeMissedTables(recorded)],
+      gaps: [
+        ...new Set([
+          ...sqliteGaps,
+          ...(seesNoData ? [] : result.gaps),
+          ...limits.gaps,
+          ...(isAskedFor ? unskipped.map((text) => `the search lacks ${text}`) : []),
+        ]),
+      ],
+      notTested: [...result.notTested, ...(isAskedFor ? [] : unskipped), ...limits.notTested, ...limits.describeMissedTables(recorded)],
       generalLimits: [...limits.general, ...(result.generalLimits ?? [])],
       servers: [...Array.from(deployment.servers.values(), ({ label }) => label), ...(deployment.sqlite.isCompared ? ['SQLite'] : [])],
     };

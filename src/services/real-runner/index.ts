@@ -37,4 +37,5 @@ export { complaintIn } from './run/output.ts';
 export { describeRefusal, serverAtPort } from './run/refused-connections.ts';
 export { searchProcesses } from './search.ts';
 export { adviseOnSourceMaps } from './sources/missing-lines.ts';
+export { whyNoSkipping } from './time/skipped-clock.ts';
 export { tryOperationsOnProcesses, tryProcesses } from './trial.ts';

@@ -59,6 +59,7 @@ const NAME_SETS = [
   'unknownOrigins',
   'distrustedOrigins',
   'usedDatabases',
+  'clockObstacles',
 ] as const;
 
 type NameSets = Record<(typeof NAME_SETS)[number], ReadonlySet<string>>;
@@ -175,6 +176,7 @@ export class Limits {
         unknownOrigins: outside.unknownOrigins,
         distrustedOrigins: outside.distrusted,
         usedDatabases: deployment.usedDatabases,
+        clockObstacles: new Set([deployment.clock.obstacle ?? []].flat()),
       },
       refusedConnections: deployment.countOfTcp('AttemptFails') - this.#refusedAtStart,
       restlessWaits: waiting.restlessCount,
@@ -214,6 +216,12 @@ export class Limits {
     return missed.length === 0
       ? []
       : [`${listed(missed)}, which the recording has changed but no experiment has; the code may depend on the time, or on chance`];
+  }
+
+  /** Null if all sessions could skip time. */
+  get withoutSkipping(): string | null {
+    const [obstacle] = joinNames([this.ofSession, ...this.ofOtherSessions]).clockObstacles;
+    return obstacle === undefined ? null : `stalls, timeouts and periodic work, which need skipped time: ${obstacle}`;
   }
 
   get general(): readonly string[] {

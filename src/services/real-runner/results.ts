@@ -15,6 +15,8 @@ export interface WrittenFile {
 export interface RunOptions {
   /** False only with `--no-fence`. */
   readonly isFenced: boolean;
+  /** Puts the services and servers on a clock that skips waits, where that is possible. */
+  readonly skipsTime?: boolean | undefined;
   /** Ends all waiting. The processes, databases and folders are removed in any case. */
   readonly signal?: AbortSignal | undefined;
   /** Keeps the result of `setup`. Absent: each reset runs `setup` again. */

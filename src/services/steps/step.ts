@@ -53,6 +53,8 @@ export interface ServiceStep extends Aim, StatementTraits {
   readonly isDuringHold?: true;
   /** Present in a transaction whose plain reads all see one moment. */
   readonly readsSnapshot?: true;
+  /** Present in a transaction at the level `serializable`. */
+  readonly isSerializable?: true;
   /** Present for SQL that certainly uses no table. It may still use an advisory lock or a sequence. */
   readonly usesNoTable?: true;
   /** Present if it has ended a transaction without its writes. */
@@ -110,6 +112,10 @@ export interface ServiceStep extends Aim, StatementTraits {
   /** Only on `own` processes: the line that a maintainer would change, and so not that of a shared query function. */
   readonly line?: SourceLine | undefined;
 }
+
+/** Whether the step has changed data, or has asked a host to. */
+export const hasEffect = ({ kind, writes, isEmpty, hasChangedNothing }: ServiceStep): boolean =>
+  kind !== 'commit' && writes.length > 0 && !isEmpty && hasChangedNothing !== true;
 
 /** Returns the peer of a name in `reads` or `writes`. */
 export const peerOf = (data: string): string => data.split(' ', 1)[0] as string;

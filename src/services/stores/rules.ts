@@ -34,6 +34,8 @@ export interface StoreRules {
   readonly serializationCodes?: readonly string[];
   /** The error codes which say that the whole database was locked. */
   readonly lockedCodes?: readonly string[];
+  /** Whether a write in a transaction can get a serialization failure: `before` it takes effect, or at its `commit`. */
+  conflictOf?(write: ServiceStep): 'before' | 'commit' | null;
   /** Returns why an autocommit statement's commit cannot be delayed (a clause for a message), or null. `steps` are the call's steps. */
   whyCommitCannotWait?(step: Pick<ServiceStep, 'sql' | 'commitsEarly'>, steps: readonly ServiceStep[]): string | null;
 }

@@ -13,6 +13,8 @@ import {
 } from '../wire/index.ts';
 import { createDecoder, hasKeys, rulesOf, storeNamed } from './table.ts';
 
+type IsolationLevel = Pick<NonNullable<Exchange['isolation']>, 'readsSnapshot' | 'isSerializable'>;
+
 export type StepContent = Omit<ServiceStep, 'signature' | 'idleSignature' | 'occurrence' | 'node' | 'atUs' | 'isBackground'> &
   Pick<ServiceRequest, 'statement'> & {
     /** Stands for its connection, or for its transaction of MongoDB. */
@@ -113,15 +115,15 @@ export class StepReader {
   /** What the open transaction has written. Null: none is open. */
   #written: string[] | null = null;
   readonly #session = Symbol();
-  /** Whether the session's transactions read from a snapshot, and whether the open or next transaction does. */
-  readonly #snapshots: { session: boolean; transaction?: boolean | undefined };
+  /** The isolation level of the session's transactions, and that of the open or next transaction. */
+  readonly #levels: { session: IsolationLevel; transaction?: IsolationLevel | undefined };
   #checksum = 0;
 
   /** `peer`: the name of the database, host or service at `port`. */
   constructor(peer: string, port: number) {
     const store = storeNamed(peer);
     this.#peer = peer;
-    this.#snapshots = { session: store?.readsSnapshotByDefault ?? false };
+    this.#levels = { session: { readsSnapshot: store?.readsSnapshotByDefault ?? false } };
     this.#decoder = store?.port === port ? store.createDecoder() : createDecoder(port);
   }
 
@@ -144,13 +146,13 @@ export class StepReader {
     }
   }
 
-  #readsSnapshot(exchanges: readonly Exchange[]): boolean {
+  #levelAfter(exchanges: readonly Exchange[]): IsolationLevel {
     for (const { isolation, control } of exchanges) {
       const isOfSession = isolation?.scope === 'session' || (isolation?.scope === 'current' && this.#written === null);
-      if (isolation !== undefined) this.#snapshots[isOfSession ? 'session' : 'transaction'] = isolation.readsSnapshot;
-      if (control === 'commit' || control === 'rollback') this.#snapshots.transaction = undefined;
+      if (isolation !== undefined) this.#levels[isOfSession ? 'session' : 'transaction'] = isolation;
+      if (control === 'commit' || control === 'rollback') this.#levels.transaction = undefined;
     }
-    return exchanges.some(({ transaction }) => transaction) || (this.#snapshots.transaction ?? this.#snapshots.session);
+    return exchanges.some(({ transaction }) => transaction) ? { readsSnapshot: true } : (this.#levels.transaction ?? this.#levels.session);
   }
 
   /** The step whose answer has just been added. On HTTP/2, the answers of other streams may have come with it. */
@@ -167,13 +169,15 @@ export class StepReader {
       this.#written = null;
     const checksum = this.#checksum;
     this.#checksum = 0;
+    const level = this.#levelAfter(exchanges);
     const isEmptyAnswer = last !== undefined && hasFoundNothing(last);
     return {
       ...described,
       ...(last?.error?.code !== undefined && { errorCode: last.error.code }),
       session: last?.transaction ?? this.#session,
       isInTransaction: this.#written !== null,
-      ...(this.#readsSnapshot(exchanges) && this.#written !== null && { readsSnapshot: true }),
+      ...(level.readsSnapshot && this.#written !== null && { readsSnapshot: true }),
+      ...(level.isSerializable && this.#written !== null && { isSerializable: true }),
       ...((last?.control === 'rollback' || (last?.control === 'commit' && last.failed)) && { isRollback: true }),
       ...(last !== undefined && checksum !== 0 && { checksum }),
       isEmpty: request.kind === 'commit' ? writes.length === 0 : (own.length === 0 || request.kind === 'script') && isEmptyAnswer,

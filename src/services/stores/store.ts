@@ -6,6 +6,7 @@ import type { StoreRemedies } from './remedies.ts';
 import type { StoreRules } from './rules.ts';
 import type { CommitDelay } from './shared/commit-delay.ts';
 import type { Copier } from './shared/copy.ts';
+import type { FailTransaction } from './shared/failed-transaction.ts';
 import type { Framing } from './shared/framing.ts';
 import type { OpenServer } from './shared/server.ts';
 import type { Wire } from './shared/wire.ts';
@@ -62,6 +63,7 @@ export interface ServerStore extends StoreDefinition {
   };
   createFraming(): Framing;
   readonly delayCommit?: CommitDelay;
+  readonly failTransaction?: FailTransaction;
   loadServer(): Promise<OpenServer>;
   /** Absent if `record --from` starts the store empty instead of copying it. */
   loadCopier?(): Promise<Copier>;

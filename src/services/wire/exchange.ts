@@ -104,7 +104,11 @@ export interface Exchange {
   /** An answer of 0 or nil is a count or a former value, and does not say that the write was skipped. */
   readonly alwaysApplies?: boolean;
   /** The isolation level that the statement sets. The scope `current` means the open transaction, or else the session. */
-  readonly isolation?: { readonly readsSnapshot: boolean; readonly scope: 'session' | 'transaction' | 'current' };
+  readonly isolation?: {
+    readonly readsSnapshot: boolean;
+    readonly isSerializable?: true;
+    readonly scope: 'session' | 'transaction' | 'current';
+  };
   /** The rows or documents that it has returned or changed, if the server counts them. */
   rowCount?: number | undefined;
   /** SQL: the rows that it has changed. */

@@ -138,6 +138,7 @@ async function search(file: string, given: TranslatedProgram, args: Arguments, i
   };
   const report = await searchProcesses(program, {
     isFenced,
+    skipsTime: !args.has('no-skip-time'),
     interruptions,
     keepGoing,
     only,

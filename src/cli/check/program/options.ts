@@ -1,6 +1,6 @@
 /** The options of `check` for a program with `operations`, and what they ask of the search. */
 import { allProgramFaults, type ProgramFault } from '../../../services/definition/index.ts';
-import { REAL_TIME_ABILITIES } from '../../../services/experiments/index.ts';
+import { REAL_TIME_ABILITIES, SKIPPED_TIME_ABILITIES } from '../../../services/experiments/index.ts';
 import { faultsAskedBy } from '../../../services/faults/index.ts';
 import { acceptOption, databaseOption, faultsAsked, pullRequestOptions, quickOption, untilMs } from '../../findings/search-options.ts';
 import { type Arguments, usageError } from '../../shell/arguments.ts';
@@ -10,6 +10,7 @@ import type { Option } from '../../shell/verb.ts';
 
 export const DEFAULT_LIMIT_MS = 30 * 60_000;
 const MOST_INSTANCES = 15;
+const ABILITIES = [...REAL_TIME_ABILITIES, ...SKIPPED_TIME_ABILITIES];
 
 export const programOptions: readonly Option[] = [
   quickOption,
@@ -17,8 +18,7 @@ export const programOptions: readonly Option[] = [
     name: 'faults',
     kind: 'text',
     value: 'KINDS',
-    summary:
-      'all, none, or a list such as kill,reset; only killed processes and lost answers are injected; default: the faults of the definition',
+    summary: 'all, none, or a list of kill, reset, delay, outage, terminate and calendar; default: the faults of the definition',
   },
   {
     name: 'until',
@@ -40,6 +40,7 @@ export const programOptions: readonly Option[] = [
     kind: 'flag',
     summary: 'run without namespaces, so that the services can reach your real servers and files; also for key-value programs',
   },
+  { name: 'no-skip-time', kind: 'flag', summary: 'wait in real time, and leave stalls, timeouts and periodic work out' },
   ...pullRequestOptions,
 ];
 
@@ -99,11 +100,11 @@ function limitAsked(args: Arguments): number {
 /** `defined`: the `faults` of the definition, if it names any. Throws LC_USAGE. */
 export function searchAsked(args: Arguments, defined: readonly ProgramFault[] | undefined): SearchAsked {
   const faults = args.has('faults') ? faultsAsked(args.text('faults'), allProgramFaults) : defined;
-  const simulated = faults?.filter((kind) => faultsAskedBy([kind], REAL_TIME_ABILITIES).length === 0).join(', ') ?? '';
+  const simulated = faults?.filter((kind) => faultsAskedBy([kind], ABILITIES).length === 0).join(', ') ?? '';
   return {
-    interruptions: faultsAskedBy(faults ?? allProgramFaults, REAL_TIME_ABILITIES),
+    interruptions: faultsAskedBy(faults ?? allProgramFaults, ABILITIES),
     notTested: simulated === '' ? [] : [`faults that only \`simulate\` has: ${simulated}`],
-    generalLimits: faults === undefined ? ['faults other than a killed process or a lost answer'] : [],
+    generalLimits: faults === undefined ? ['partitions, failovers and wrong clocks'] : [],
     keepGoing: args.has('keep-going') || (args.text('until') !== 'violation' && !args.has('no-keep-going')),
     limitMs: limitAsked(args),
   };
@@ -123,6 +124,7 @@ export const checkCommand = (file: string, args: Arguments, options: Command['op
     faults: args.text('faults'),
     strict: args.has('strict'),
     'no-fence': args.has('no-fence'),
+    'no-skip-time': args.has('no-skip-time'),
   },
 });
 

@@ -1,7 +1,7 @@
 /** Runs each fault's experiments for one operation. */
 
 import { conflicts, effectsOf } from '../../dependencies/index.ts';
-import type { Work } from '../../experiments/index.ts';
+import type { Experiment, Work } from '../../experiments/index.ts';
 import { type CallFault, isWriting, type Trial } from '../../faults/index.ts';
 import type { ServiceStep } from '../../steps/index.ts';
 import { needsOf, type Profile } from '../survey/survey.ts';
@@ -24,6 +24,16 @@ function losesOnlyAnswer(context: CaseContext, profile: Profile, { experiment, o
   return isLast && !searchesBlindly && !usesMemory && endsWithAnswer && isUnusedAtStart;
 }
 
+/** The state at the end of a recording, or else one call of each operation that removes nothing. */
+function afterAllOperations({ survey }: CaseContext): Experiment {
+  const { effects } = survey.knowledge;
+  const addsData = ({ isReader, found }: Profile): boolean => !isReader && effects.factsOf(found).every(({ kind }) => kind !== 'deleted');
+  const writers = survey.profilesOf(survey.handWritten).filter(addsData);
+  const actions = mergeActions(survey, ...writers.map((each) => [...needsOf(each), { operation: each.operation, variant: 0 }]));
+  const [{ start: _, ...experiment }, end] = [survey.experimentOf(actions, []), survey.starts.recorded?.end];
+  return { ...experiment, ...(end && { start: end }) };
+}
+
 export function* faultCases(context: CaseContext, profile: Profile, faults: readonly CallFault[]): Work<void> {
   const { survey, outcomes } = context;
   for (const fault of faults)
@@ -39,6 +49,7 @@ export function* faultCases(context: CaseContext, profile: Profile, faults: read
         const probes = probesFor(context, [profile, ...actions.slice(1).map(({ operation }) => survey.profileOf(operation))]);
         return survey.experimentOf(furtherNeeds === undefined ? needs : mergeActions(survey, needs, furtherNeeds), calls, probes);
       },
+      afterAllOperations: () => afterAllOperations(context),
       run: (experiment) => outcomes.of(experiment),
       stepsOf: (outcome) => survey.stepsOf(outcome),
       pathOf: (outcome) => survey.pathOf(profile.operation, outcome),

@@ -10,7 +10,10 @@ export interface NamedFinding {
   readonly suffix: string;
 }
 
-export const KINDS_WITH_OPERATIONS = ['race', ...faultFindingKinds, 'answer', 'error'];
+/** The name of such a finding has a service in place of operations. */
+export const namesPeriodicWork = (name = ''): boolean => /^periodic(:|$)/.test(name);
+
+export const KINDS_WITH_OPERATIONS = ['race', ...faultFindingKinds.filter((kind) => !namesPeriodicWork(kind)), 'answer', 'error'];
 
 /** The name of an operation may itself contain `+` and `:`, so the longest that fits is taken. */
 function splitOperations(text: string, known: readonly string[]): Pick<NamedFinding, 'operations' | 'suffix'> | null {

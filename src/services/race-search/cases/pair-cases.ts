@@ -39,9 +39,10 @@ function* holdCases(context: CaseContext, group: Experiment, held: Trial, other:
     const countIn = ({ steps }: Outcome): number => steps.filter(({ signature }) => signature === step.signature).length;
     const isRepeated = countIn(outcome) > countIn(held.outcome) + countIn(other.outcome);
     const three = [a, b, { ...b, id: 3 }];
-    for (const fault of overlapFaults)
-      for (const leadMs of fault.leadsAt(step, { alone: held.outcome, meetsLock }, survey.timing))
-        yield* context.attempt(overlapAt(context, group, step, [a, b], [other], { leadMs }));
+    const withoutRoutine = (each: Outcome): Outcome => ({ ...each, steps: survey.stepsOf(each) });
+    const runs = { alone: withoutRoutine(held.outcome), other: withoutRoutine(other.outcome), overlap: withoutRoutine(outcome) };
+    const attempt = (leadMs: number): Work<Outcome | null> => context.attempt(overlapAt(context, group, step, [a, b], [other], { leadMs }));
+    for (const fault of overlapFaults) yield* fault.casesAt(step, { ...runs, meetsLock, timing: survey.timing, attempt });
     if (a.operation !== b.operation && context.hasFinding(b.operation, b.operation)) continue;
     if (meetsLock && !step.isInTransaction) yield* context.attempt(overlapAt(context, group, step, three, [other]));
     if (isRepeated || (outcome.wasBlocked && !step.isInTransaction))

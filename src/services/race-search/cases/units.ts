@@ -9,14 +9,14 @@ import type { ComparedProgram, ComparisonOptions } from '../report/result.ts';
 import type { Profile, Survey } from '../survey/survey.ts';
 import type { CaseContext } from './context.ts';
 import { faultCases } from './fault-cases.ts';
-import { parseFindingName } from './named-finding.ts';
+import { namesPeriodicWork, parseFindingName } from './named-finding.ts';
 import { pairCases, recordedPairCases, sharedVariableCases } from './pair-cases.ts';
 import { tripleCases, triplesOf } from './triple-cases.ts';
 import { mayMixValues, rollbackPairsOf } from './variable-cases.ts';
 
-/** The experiments of one pair or triple, or the retries or the redeliveries of one operation. */
+/** The experiments of one pair or triple, the retries or the redeliveries of one operation, or all periodic work. */
 export interface Unit {
-  readonly kind: 'pairs' | 'triples' | 'retries' | 'redeliveries';
+  readonly kind: 'pairs' | 'triples' | 'retries' | 'redeliveries' | 'periodic';
   /** Its operations, as the names of its findings have them. */
   readonly label: string;
   /** It is left out if one of these units has a finding, which it would only show again. */
@@ -89,7 +89,7 @@ function listRaceUnits(survey: Survey, { interruptions }: ComparisonOptions, nam
   });
   sharing.sort((a, b) => Number(a.comesLast) - Number(b.comesLast));
   const singleUse = starts.recorded?.operations.flatMap(({ name, isSingleUse }) => (isSingleUse ? name : [])) ?? [];
-  const faults = CALL_FAULTS.filter(({ name }) => interruptions.includes(name));
+  const faults = CALL_FAULTS.filter(({ name, effect }) => interruptions.includes(name) && effect !== 'waits');
   const interrupted = faults.length === 0 ? [] : profiles.filter(({ isReader, operation }) => !isReader && !singleUse.includes(operation));
   const units = [
     ...sharing.map(({ unit }) => unit),
@@ -103,6 +103,18 @@ function listRaceUnits(survey: Survey, { interruptions }: ComparisonOptions, nam
     }),
   ];
   return { units, skippedPairs: pairs.length - sharing.length };
+}
+
+/** Periodic work is compared once for the whole program, if the runner can let a day pass. */
+function listPeriodicUnits(survey: Survey, { interruptions, only }: ComparisonOptions): readonly Unit[] {
+  const { runner, profiles } = survey;
+  const [profile] = profiles.values();
+  const faults = CALL_FAULTS.filter(
+    ({ name, effect, needs }) => effect === 'waits' && interruptions.includes(name) && runner.abilities.includes(needs.ability),
+  );
+  if (profile === undefined || faults.length === 0 || !runner.hasSeveralInstances || (only !== undefined && !namesPeriodicWork(only)))
+    return [];
+  return [{ kind: 'periodic', label: 'periodic work', parts: [], cases: (context) => faultCases(context, profile, faults) }];
 }
 
 /** With `involving`, the pairs without that operation are left out. */
@@ -120,7 +132,9 @@ export function listUnits(survey: Survey, program: ComparedProgram, request: Com
   const races = comparesRaces(program)
     ? listRaceUnits(survey, request, operationsNamedBy(only, program), involving)
     : { units: [], skippedPairs: 0 };
-  const units = [...redeliveries, ...races.units];
+  const periodic = involving === undefined && comparesRaces(program) ? listPeriodicUnits(survey, request) : [];
+  if (namesPeriodicWork(only)) return { units: periodic, skippedPairs: 0 };
+  const units = [...redeliveries, ...races.units, ...periodic];
   const asked = parseFindingName(only, program);
   // Other operations say nothing about one that does not work.
   if (asked?.operations.some((operation) => survey.failures.has(operation))) return { units: [], skippedPairs: 0 };

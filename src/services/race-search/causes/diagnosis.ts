@@ -10,6 +10,7 @@ import type { Fact } from '../effects/facts.ts';
 import { deadlockIn } from '../judge/deadlocks.ts';
 import { Examiner } from '../judge/examiner.ts';
 import { blamedPollOf } from '../judge/excuses/server-errors.ts';
+import { labelOfExperiment } from '../judge/finding.ts';
 import { hasFlows } from '../judge/flow-damage.ts';
 import type { Objection } from '../judge/judge.ts';
 import { type LockFailure, lockFailureIn } from '../judge/locked-database.ts';
@@ -84,7 +85,10 @@ function partyOf(survey: Survey, solo: Trial, evidence: Trial): Party {
     const onSameInstance = sameIn(evidence, step).filter(({ node }) => node === step.node);
     return { ...step, line: onSameInstance[step.occurrence]?.line ?? sameIn(evidence, step).find(({ line }) => line)?.line };
   };
-  return { operation: solo.experiment.calls[0]?.operation ?? '', path: survey.stepsOf(solo.outcome).map(withLine) };
+  return {
+    operation: solo.experiment.calls[0]?.operation ?? labelOfExperiment(solo.experiment),
+    path: survey.stepsOf(solo.outcome).map(withLine),
+  };
 }
 
 /** The steps of a call up to the step that was held or interrupted, and the rest. Without such a step, both are all steps. */
@@ -102,7 +106,7 @@ function diagnoseFault(fault: CallFault, objection: Objection, party: Party): Pi
     repeated.find(({ kind }) => kind === 'call') ??
     repeated.find((step) => sameIn(objection.trial, step).every((each) => !each.hasChangedNothing));
   const damage = { hasMoreMissingThanExtra: missing.length > extra.length, isDamaging: (step: ServiceStep) => isDamaging(objection, step) };
-  return fault.diagnose({ path: party.path, before, after, repeated: harmful, isWrite, ...damage });
+  return fault.diagnose({ path: party.path, before, after, repeated: harmful, isWrite, ...damage }, objection.trial);
 }
 
 type Roles = Omit<Diagnosis, 'objection'>;

@@ -1,6 +1,7 @@
 /** Decides whether two conflicts have one cause. A cause with a cycle is one read in the code, whichever operations reach it. */
 
 import { faultOf } from '../../faults/index.ts';
+import { repeatedLinesOf } from '../judge/excuses/repeated-effects.ts';
 import { blamedPollOf } from '../judge/excuses/server-errors.ts';
 import { labelOfExperiment, nameOf } from '../judge/finding.ts';
 import type { Objection } from '../judge/judge.ts';
@@ -12,11 +13,17 @@ import type { Suspect } from './suspects.ts';
 
 export const isOfAnswers = ({ kind }: Objection): boolean => kind === 'answer' || kind === 'error';
 
-/** Overlaps, interruptions and repetitions have different causes, even at the same statement. */
+/** Overlaps, interruptions, expired leases and repetitions have different causes, even at the same statement. */
 function familyOf({ trial }: Objection): string {
   const fault = faultOf(trial.experiment);
+  if (fault !== undefined && trial.outcome.stall === 'resumed') return fault.name;
   return fault?.findingKind ?? fault?.name ?? 'overlap';
 }
+
+const isOfFailingStep = ({ trial }: Objection): boolean =>
+  trial.outcome.stall === 'gave-up' ? faultOf(trial.experiment) !== undefined : faultOf(trial.experiment)?.needs.ability === 'fail';
+
+const repeatsEffect = (objection: Objection): boolean => objection.kind === 'effects' && repeatedLinesOf(objection.difference).length > 0;
 
 /** Whether both are the same cycle with the two calls swapped. */
 const areMirrored = ({ positions }: Suspect, { positions: [read, rival, from, to] }: Suspect): boolean =>
@@ -55,7 +62,9 @@ export function explains(survey: Survey, known: Conflict, knownDamage: ReadonlyS
   // Wrong data joins a wrong answer or an error only if both have the same damage, as can happen with a deadlock.
   const hasSameDamage = damage.some((name) => knownDamage.has(name));
   if (familyOf(first) !== familyOf(objection) || (isOfAnswers(first) && !isOfAnswers(objection) && !hasSameDamage)) return false;
-  if (faultOf(first.trial.experiment)?.effect === 'repeats') return nameOf(first) === nameOf(objection);
+  if ((faultOf(first.trial.experiment)?.effect ?? 'interrupts') !== 'interrupts') return nameOf(first) === nameOf(objection);
+  // Work that is lost after a kill must not hide work that a retry repeats.
+  if (isOfFailingStep(objection) && !repeatsEffect(first)) return false;
   const isSamePair = labelOfExperiment(first.trial.experiment) === labelOfExperiment(objection.trial.experiment);
   const addsNothing = damage.every((name) => knownDamage.has(name));
   if (known.cycle !== undefined && cycle !== undefined) {

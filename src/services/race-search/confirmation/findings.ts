@@ -221,10 +221,11 @@ export class Findings {
     return names;
   }
 
-  /** A redelivery has no runs of single calls. */
+  /** A redelivery and periodic work have no runs of single calls. */
   *#adviseOn(conflict: Conflict): Work<Advice> {
     const { trial, order } = conflict.objection;
-    const solos = faultOf(trial.experiment)?.effect === 'repeats' ? [order] : yield* solosOf(this.#survey.knowledge, trial.experiment);
+    const { effect = 'interrupts' } = faultOf(trial.experiment) ?? {};
+    const solos = effect !== 'interrupts' ? [order] : yield* solosOf(this.#survey.knowledge, trial.experiment);
     return new Advice(conflict, yield* diagnose(this.#survey, conflict, solos), solos);
   }
 

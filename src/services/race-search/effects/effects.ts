@@ -1,7 +1,7 @@
 /** Compares the effects of two experiments, with all that has been learnt about the program. */
 
 import type { Answer, Experiment } from '../../experiments/index.ts';
-import { faultOf, type Trial } from '../../faults/index.ts';
+import { faultOf, isFenced, type Trial } from '../../faults/index.ts';
 import { embeddedRunOf, hasKeys } from '../../stores/index.ts';
 import { Excuses } from '../terms/excuse-table.ts';
 import { withoutCounters, withoutRowIds } from './counters.ts';
@@ -33,9 +33,11 @@ export interface Terms {
 
 export function circumstancesOf({ experiment, outcome }: Trial): Omit<Circumstances, 'successes' | 'caches' | 'pageTables' | 'excuses'> {
   const { calls, start } = experiment;
-  const effect = faultOf(experiment)?.effect;
+  const { effect, losesNoAnswer = outcome.stall === 'resumed' } = faultOf(experiment) ?? {};
   return {
     isDisturbed: effect === 'interrupts' || (calls.length > 1 && outcome.heldMs > SHORTEST_STALL_MS) || outcome.crashes.length > 0,
+    losesNoAnswer,
+    isFenced: isFenced(outcome),
     isRetried: outcome.answers.length > calls.length,
     isRedelivered: effect === 'repeats',
     isRecorded: start !== undefined,

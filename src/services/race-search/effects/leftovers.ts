@@ -13,6 +13,10 @@ import { fieldOf, leavesOf } from './values.ts';
 export interface Circumstances {
   /** A fault was injected. */
   readonly isDisturbed: boolean;
+  /** The service has got the answer to each of its calls, or was still waiting for it. */
+  readonly losesNoAnswer?: boolean;
+  /** The holder of an expired lease has written nothing after its outside call. */
+  readonly isFenced?: boolean;
   /** The client has repeated its operation. */
   readonly isRetried: boolean;
   /** A request was delivered again. Counters of attempts then have rules of their own. */
@@ -128,7 +132,7 @@ export function excusedLines({ extra, missing, expected }: Difference, circumsta
     isDisturbed &&
     kind === 'called' &&
     expected.some((line) => line.text === text) &&
-    ((EXCUSES['repeated-notification'].words.call.test(title) && excuses.allows('repeated-notification')) ||
+    ((!circumstances.losesNoAnswer && EXCUSES['repeated-notification'].words.call.test(title) && excuses.allows('repeated-notification')) ||
       (EXCUSES['repeated-query'].words.afterFault.test(title) && excuses.allows('repeated-query')));
   const lines = [...extra, ...missing];
   const isOfPage = ({ fact }: Line): boolean => fact.kind === 'inserted' && pageTables.has(fact.place);
@@ -139,6 +143,7 @@ export function excusedLines({ extra, missing, expected }: Difference, circumsta
       (line) =>
         (isEvicted(line) && mayBeMissing(line)) ||
         isRepeatedCall(line) ||
+        (circumstances.isFenced && line.fact.kind === 'called' && excuses.allows('call-in-flight')) ||
         (isRetried && isCredential(line) && excuses.allows('unused-credential')) ||
         ((isDisturbed || hasRefusal) && isGivenUp(line, successes) && excuses.allows('given-up-row')),
     ),

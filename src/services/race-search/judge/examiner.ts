@@ -64,7 +64,7 @@ export class Examiner {
   readonly limits = new Set<string>();
   /** Why a difference is no finding, by its name. Another experiment may still confirm that name. */
   readonly unconfirmed = new Map<string, string>();
-  /** In real time: the operations whose damage after an interruption has been mended within the longest wait. */
+  /** Where time is not skipped: the operations whose damage after an interruption has been mended within the longest wait. */
   readonly #mendedLate = new Set<string>();
   readonly #knowledge: Knowledge;
 
@@ -95,7 +95,7 @@ export class Examiner {
     const { quietMs, longWaitMs, recoveryMs } = this.#knowledge.timing;
     const hasBackgroundWork = hasPeriodicWork || calls.some((call) => call.settleMs > quietMs);
     const withLongerWait = faultOf(experiment)?.withLongerWait;
-    const settled = hasBackgroundWork ? [{ ...experiment, settleMs: settleMs + longWaitMs }] : [];
+    const settled = hasBackgroundWork && calls.length > 0 ? [{ ...experiment, settleMs: settleMs + longWaitMs }] : [];
     const later = withLongerWait
       ? [longWaitMs, recoveryMs].map((ms) => ({ ...experiment, schedule: withLongerWait(schedule, ms) }))
       : settled;
@@ -104,7 +104,7 @@ export class Examiner {
     const label = labelOfExperiment(experiment);
     // No wait takes a call back.
     for (const each of isOfData(suspicion) && !(isCostly && hasFurtherCall(suspicion)) ? later : []) {
-      const isLongest = isCostly && each === later.at(-1);
+      const isLongest = isCostly && each === later.at(-1) && !this.#knowledge.abilities.includes('stall');
       if (isLongest && this.#mendedLate.has(label)) {
         this.limits.add(`whether ${label} mends every interruption, as it has mended the first within ${recoveryMs / 1000} s`);
         return [];
@@ -112,6 +112,8 @@ export class Examiner {
       if (yield* this.#staysTheSame(suspicion, each)) continue;
       const { outcome, verdict } = yield* this.judge(each);
       if (this.#knowledge.outcomes.hasLostLogin(outcome)) return null;
+      // A retry that comes later may repeat what had only been missing.
+      if (suspicion.excuse === 'missing-effect' && verdict.some(({ excuse }) => excuse === undefined)) return verdict;
       if (verdict.some(lasts) || hasMissedAim(each, outcome)) continue;
       if (isLongest) this.#mendedLate.add(label);
       return verdict;

@@ -1,15 +1,7 @@
 /** Decides whether a serial run explains an experiment. Serial runs are made only as they are needed. */
 
-import {
-  type Ability,
-  type Answer,
-  type Experiment,
-  hasLead,
-  type OperationCall,
-  type Outcome,
-  type Timing,
-  type Work,
-} from '../../experiments/index.ts';
+import { intersects, nameOfFact } from '../../dependencies/index.ts';
+import { type Ability, type Answer, type Experiment, hasLead, type Outcome, type Timing, type Work } from '../../experiments/index.ts';
 import { type FaultFailure, faultOf, type Oracle, overlapFaultOf } from '../../faults/index.ts';
 import type { ServiceStep } from '../../steps/index.ts';
 import { rulesOf } from '../../stores/index.ts';
@@ -22,6 +14,7 @@ import { deadlockIn } from './deadlocks.ts';
 import { tracesIn } from './excuses/delivery-traces.ts';
 import { hasOverlappingJobs } from './excuses/overlapping-jobs.ts';
 import { onlyRecordsRefusal } from './excuses/refusal-records.ts';
+import { kindOfEffect, repeatedLinesOf, seemsPerInstance } from './excuses/repeated-effects.ts';
 import { isExcusedRepetition } from './excuses/repetition.ts';
 import { futilePollOf, isContention, mayBeDueToHold, mayBeRefusal, repeatsAuthorizationCode } from './excuses/server-errors.ts';
 import { withUnusualAnswersRefused } from './excuses/unusual-answers.ts';
@@ -133,6 +126,8 @@ export class Judge {
   #isRacy = (_: Trial): boolean => false;
   /** The first such run that fits. */
   #racyMatch: Trial | undefined;
+  /** After a stall: the kinds of effect that the services also have without any call in that time. */
+  #idleEffects: ReadonlySet<string> = new Set();
 
   /** With `needsFreshRuns`, all serial runs get fresh processes. */
   constructor(knowledge: Knowledge, trial: Trial, excuses: Excuses, needsFreshRuns: boolean) {
@@ -145,6 +140,20 @@ export class Judge {
 
   /** Null if a serial run explains the experiment, with the allowed excuses. */
   *judge(): Work<Objection | null> {
+    const { experiment, outcome } = this.#trial;
+    const objection = yield* this.#judgeOnce();
+    if (objection === null || outcome.stall === undefined) return objection;
+    // Rare timers come during a stall, as often as their phase happens to allow.
+    const settleMs = 2 ** Math.ceil(Math.log2(Math.max(outcome.heldMs, this.#knowledge.timing.recoveryMs)));
+    const idle = yield* this.#run({ ...serialRun(experiment, []), settleMs, probes: [] });
+    this.#idleEffects = new Set(this.#knowledge.effects.factsOf(idle).map(kindOfEffect));
+    this.#candidates.length = 0;
+    const left = this.#idleEffects.size === 0 ? objection : yield* this.#judgeOnce();
+    const isAtStatement = outcome.hit?.step.kind !== 'call' && outcome.hit?.step.isBackground === false;
+    return left !== null && isAtStatement && this.#excuses.allows('stalled-statement') ? null : left;
+  }
+
+  *#judgeOnce(): Work<Objection | null> {
     const fault = faultOf(this.#trial.experiment);
     const objection = yield* fault?.judge(this.#trial, this.#oracle) ?? this.#judgeOverlap();
     if (objection !== null && !(fault === undefined && 'difference' in objection && (yield* this.#isRefusedInBody()))) return objection;
@@ -215,9 +224,10 @@ export class Judge {
   }
 
   #compare(order: Trial): Candidate {
+    const all = this.#knowledge.effects.differenceOf(this.#trial, order, this.#terms);
     return {
       order,
-      difference: this.#knowledge.effects.differenceOf(this.#trial, order, this.#terms),
+      difference: this.#idleEffects.size === 0 ? all : keeping(all, ({ fact }) => !this.#idleEffects.has(kindOfEffect(fact))),
       hasSameResults: this.#hasSameResults(order),
     };
   }
@@ -275,11 +285,13 @@ export class Judge {
 
   get #oracle(): Oracle<Objection> {
     const trial = this.#trial;
-    const { id } = trial.experiment.calls[0] as OperationCall;
+    const { id = 1 } = trial.experiment.calls[0] ?? {};
     return {
       run: (experiment) => this.#run(experiment),
       serialRun: (turns) => serialRun(trial.experiment, turns),
       expectOneOf: (experiments) => this.#expectOneOf(experiments, id),
+      expectNoRepetition: (experiments) => this.#expectNoRepetition(experiments, id),
+      expectNoDuplicates: (order, data) => this.#expectNoDuplicates(order, data),
       expectStoredAnswer: () => this.#expectStoredAnswer(this.#match as Trial, id),
       expectAnswerOf: (order) => this.#expectAnswerOf(order, id),
       expectEffectsOf: (order) => this.#expectEffectsOf(order),
@@ -290,6 +302,24 @@ export class Judge {
   *#expectOneOf(experiments: readonly Experiment[], id: number): Work<Objection | null> {
     this.#learnSuccesses([yield* this.#run(serialRun(this.#trial.experiment, [{ id }]))]);
     return (yield* this.#try(experiments)) === undefined ? this.#objection() : null;
+  }
+
+  *#expectNoRepetition(experiments: readonly Experiment[], id: number): Work<Objection | null> {
+    const objection = yield* this.#expectOneOf(experiments, id);
+    const alwaysRepeats = this.#candidates.every(({ difference }) => repeatedLinesOf(difference).length > 0);
+    return objection === null || alwaysRepeats || !this.#excuses.allows('missing-effect') ? objection : null;
+  }
+
+  *#expectNoDuplicates(order: Trial, data: readonly string[]): Work<Objection | null> {
+    const compare = (): Difference => keeping(this.#compare(order).difference, ({ fact }) => intersects([nameOfFact(fact)], data));
+    const { extra, missing } = compare();
+    // Generated values may hide that two rows are copies.
+    if (extra.length > missing.length && repeatedLinesOf(compare()).length === 0) yield* this.#learnNoise(order);
+    const difference = compare();
+    const repeated = repeatedLinesOf(difference).filter((line) => !(seemsPerInstance(line) && this.#excuses.allows('per-instance')));
+    const kinds = new Set(repeated.map(({ fact }) => kindOfEffect(fact)));
+    const objection = { kind: 'effects', trial: this.#trial, order } as const;
+    return kinds.size === 0 ? null : { ...objection, difference: keeping(difference, ({ fact }) => kinds.has(kindOfEffect(fact))) };
   }
 
   #expectStoredAnswer(order: Trial, id: number): Objection | null {

@@ -3,7 +3,7 @@ import { blocksInsert } from '../../dependencies/index.ts';
 import type { ServiceStep } from '../../steps/index.ts';
 import { type BlamedPair, hasKeys, outlineOfStep, remediesOf, type Suggestion } from '../../stores/index.ts';
 import { differingFacts } from '../causes/damage.ts';
-import type { Diagnosis, RaceKind } from '../causes/diagnosis.ts';
+import { type Diagnosis, damagingStepOf, type RaceKind } from '../causes/diagnosis.ts';
 import {
   columnWritesOf,
   inOneTransaction,
@@ -171,6 +171,21 @@ function waitForLock(terms: Terms): Suggestion {
   return remediesOf(terms.harmful?.peer).waitForLock?.(terms, hasWaited) ?? ['busy-timeout', `Let ${terms.later} wait for the lock.`];
 }
 
+/** No token can take back an outside call that is under way. */
+function outlastLease(terms: Terms): Suggestion {
+  const call = damagingStepOf(terms) ?? terms.harmful;
+  if (call?.kind === 'call' && terms.objection.trial.outcome.stall !== undefined)
+    return [
+      'renew-lease',
+      `Renew the lease while the work goes on, or send ${mention(call)} with an idempotency key that all holders share.`,
+    ];
+  const [owner, refusal] = terms.kind === 'expired lock' ? ['request', 'refuse the request'] : ['worker', 'drop the result'];
+  return [
+    'fencing-token',
+    `Let ${terms.later} check in the same atomic step that the lock still has this ${owner}'s token, and ${refusal} otherwise.`,
+  ];
+}
+
 const SUGGESTIONS: { readonly [kind in RaceKind]: (terms: Terms) => Suggestion } = {
   'lost update': (terms) => checkResult(terms) ?? atomicUpdate(terms),
   'check-then-act': (terms) => checkResult(terms) ?? conditionalUpdate(terms),
@@ -194,10 +209,7 @@ const SUGGESTIONS: { readonly [kind in RaceKind]: (terms: Terms) => Suggestion }
     'check-again',
     `Let the loop around ${later} begin again with its first check, in a new transaction, so that it notices the end of ${other.operation}.`,
   ],
-  'expired lock': ({ later }) => [
-    'fencing-token',
-    `Let ${later} check in the same atomic step that the lock still has this request's token, and refuse the request otherwise.`,
-  ],
+  'expired lock': outlastLease,
   'shared memory': ({ earlier, later }) => [
     'request-state',
     `Look for a variable outside the request, or a lock or setting of a shared connection, that is set before ${earlier} and used for ${later}. Keep it within the request, or guard it with a mutex.`,
@@ -214,6 +226,20 @@ const SUGGESTIONS: { readonly [kind in RaceKind]: (terms: Terms) => Suggestion }
   'repeated effect': idempotency,
   'unfinished work': completion,
   'repeated delivery': idempotency,
+  'expired lease': outlastLease,
+  'retry after timeout': idempotency,
+  'retry after failure': ({ earlier, later }) => [
+    'retry-step',
+    `Retry only ${earlier}, or store that ${later} has succeeded and skip it in the next attempt. An idempotency key also works.`,
+  ],
+  'retried transaction': ({ later }) => [
+    'reorder',
+    `Move ${later} behind the commit, out of the code that is retried. Or give it an idempotency key that each attempt shares.`,
+  ],
+  'job on each instance': ({ later }) => [
+    'claim-period',
+    `Before ${later}, claim the run by inserting the job's name and period under a unique key, or run the timer in a service with one instance.`,
+  ],
 };
 
 function avoidDeadlock({ first, harmful, earlier, later }: Terms): Suggestion {

@@ -10,9 +10,12 @@ export interface Obstacle {
 }
 
 export interface Place {
-  /** A read that decides on a write, a lock that another request takes in the opposite order, or a write that others see before the next. */
-  readonly kind: 'read' | 'lock-order' | 'half-done';
-  /** The operations that send the statement. */
+  /**
+   * A read that decides on a write, a lock that another request takes in the opposite order, or a write that others see before the next.
+   * On real processes also a step that stalls, a step that fails, or the beginning of a periodic job.
+   */
+  readonly kind: 'read' | 'lock-order' | 'half-done' | 'stall' | 'failure' | 'periodic';
+  /** The operations that send the statement. For a periodic job: its service. */
   readonly operations: readonly string[];
   /** The method and path of the first operation. Null if that operation sends no HTTP request. */
   readonly request: string | null;

@@ -149,9 +149,14 @@ export class Comparison {
     const stop = this.#order.isBroken ? 'breakdown' : this.hasToStop ? 'first-finding' : 'out-of-time';
     const end = this.#order.hasEndedList ? null : stop;
     const state = { findings: findings.all, doubted: new Set([...withdrawn, ...Array.from(unconfirmed.keys(), labelIn)]), end } as const;
-    return this.#hasAnswer
-      ? []
-      : describePlaces(this.#survey, this.#order.visits.list, { ...state, review: findings.review, isQuick: this.#order.isQuick });
+    if (this.#hasAnswer) return [];
+    const ofFaults = this.#units.faultPlaces.describe(this.#survey, findings.all, findings.review, unconfirmed);
+    return describePlaces(this.#survey, this.#order.visits.list, {
+      ...state,
+      review: findings.review,
+      isQuick: this.#order.isQuick,
+      ofFaults,
+    });
   }
 
   get #resultOfUnits(): ComparisonResult {
@@ -175,6 +180,7 @@ export class Comparison {
     const neverRepeated = [...failures].filter(([operation]) => this.#program.atLeastOnce.includes(operation)).map(describeFailure);
     const hasRaces = comparesRaces(this.#program);
     const { refusedElsewhere } = this.#knowledge.outcomes.preparedRuns;
+    if (this.#units.done.periodic === 0 && this.#order.listed.units.some(({ kind }) => kind === 'periodic')) left.push('periodic work');
     if (!hasEndedList && !isQuick && left.length > 0) left.push('all later experiments');
     const isComplete = !isQuick && this.#order.isSurveyed && left.length === 0 && this.#request.only === undefined;
     const withHeldJobs = new Set(this.#order.isQuick ? this.#survey.operationsWithHeldJobs : []);

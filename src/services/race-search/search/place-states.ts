@@ -19,6 +19,8 @@ export interface SearchState {
   /** The labels of the pairs with a suspected race that was not confirmed. */
   readonly doubted: ReadonlySet<string>;
   readonly isQuick: boolean;
+  /** The places at which faults were tried. */
+  readonly ofFaults?: readonly Place[];
   /** Why the search stopped before the end of the list. Null if it finished the list. */
   readonly end: 'out-of-time' | 'first-finding' | 'breakdown' | null;
 }
@@ -110,7 +112,7 @@ function addLaterReads(survey: Survey, list: PlaceList): ReadonlyMap<Entry, Obst
 
 /** The races come first, and then the places that were not reached. */
 export function describePlaces(survey: Survey, list: PlaceList, state: SearchState): readonly Place[] {
-  const { findings, review, doubted, end, isQuick } = state;
+  const { findings, review, doubted, end, isQuick, ofFaults = [] } = state;
   const obstacles = addLaterReads(survey, list);
   for (const finding of findings) addCauseOf(finding, list);
   const entries = [...list.entries];
@@ -157,5 +159,5 @@ export function describePlaces(survey: Survey, list: PlaceList, state: SearchSta
     };
   });
   const indexOf = ({ operations }: Place): number => survey.knowledge.operations.indexOf(operations[0] as string);
-  return places.sort((a, b) => STATES.indexOf(a.state) - STATES.indexOf(b.state) || indexOf(a) - indexOf(b));
+  return [...places, ...ofFaults].sort((a, b) => STATES.indexOf(a.state) - STATES.indexOf(b.state) || indexOf(a) - indexOf(b));
 }

@@ -13,7 +13,7 @@ import { intersects, joinUses } from '../../dependencies/index.ts';
 import type { Outcome, RecordedOperation, Work } from '../../experiments/index.ts';
 import { isKindOfRepetition } from '../../faults/index.ts';
 import type { Pair } from '../cases/candidate-cases.ts';
-import { parseFindingName } from '../cases/named-finding.ts';
+import { namesPeriodicWork, parseFindingName } from '../cases/named-finding.ts';
 import { comparesRaces, listUnits, operationsNamedBy, type Unit, type Units } from '../cases/units.ts';
 import { labelOf } from '../judge/finding.ts';
 import type { ComparedProgram, ComparisonOptions } from '../report/result.ts';
@@ -81,6 +81,7 @@ export class SearchOrder {
     const isWanted = (pair: Pair): boolean =>
       extent !== 'survey' &&
       comparesRaces(program) &&
+      !namesPeriodicWork(request.only) &&
       (askedFor === null || (survey.starts.recorded !== undefined && labelOf(pair) === labelOf(askedFor.operations)));
     runner.findings.searchesPair = request.keepGoing && askedFor !== null && askedFor.operations.length > 1;
     this.visits = new PlaceVisits(survey, runner, isWanted);

@@ -2,7 +2,7 @@
 
 import { getOrCreate } from '../../../base/core/index.ts';
 import { plural } from '../../../verdicts/report/index.ts';
-import { type Experiment, hasMissedAim, type Outcome, type Runner, type Work } from '../../experiments/index.ts';
+import { type Experiment, hasMissedAim, type Outcome, type Runner, SKIPPED_TIME_ABILITIES, type Work } from '../../experiments/index.ts';
 import { faultOf, needsOfExperiment, OVERLAP_FAULTS } from '../../faults/index.ts';
 import { cannotBeHeld } from '../../stores/index.ts';
 import type { CaseContext } from '../cases/context.ts';
@@ -18,6 +18,7 @@ import { MOST_POINTS } from '../reduction/hold-points.ts';
 import type { ComparisonOptions } from '../report/result.ts';
 import type { Survey } from '../survey/survey.ts';
 import { crashName } from '../terms/name-words.ts';
+import { FaultPlaces } from './fault-places.ts';
 import type { FixCheck } from './fix-check.ts';
 import type { UnitReport } from './unit-report.ts';
 
@@ -97,7 +98,8 @@ function isAlike(a: Objection, b: Objection): boolean {
 export class UnitRunner {
   readonly findings: Findings;
   readonly gaps = new Set<string>();
-  readonly done = { pairs: 0, triples: 0, retries: 0, redeliveries: 0 };
+  readonly done = { pairs: 0, triples: 0, retries: 0, redeliveries: 0, periodic: 0 };
+  readonly faultPlaces = new FaultPlaces();
   readonly #request: ComparisonOptions;
   readonly #runner: Runner;
   readonly #knowledge: Knowledge;
@@ -324,9 +326,12 @@ export class UnitRunner {
   }
 
   *#attempt(state: UnitState, experiment: Experiment): Work<Outcome | null> {
-    if (this.hasToStop || state.hasGivenWay === true || (state.hasFinding && !mayShowAnotherCause(experiment))) return null;
+    const hasOwnCause = this.#runner.isRealTime === true && faultOf(experiment)?.placeKind !== undefined;
+    if (this.hasToStop || state.hasGivenWay === true || (state.hasFinding && !hasOwnCause && !mayShowAnotherCause(experiment))) return null;
     const needs = needsOfExperiment(experiment);
     if (needs !== undefined && !this.#runner.abilities.includes(needs.ability)) {
+      // The runner says once why it cannot skip time.
+      if (this.#runner.isRealTime && SKIPPED_TIME_ABILITIES.includes(needs.ability)) return null;
       if (this.#runner.isRealTime) getOrCreate(this.#unarranged, needs.words, () => new Set()).add(state.label);
       else this.#limits.add(`${state.label} ${needs.words}, which this runner cannot arrange`);
       return null;
@@ -334,6 +339,7 @@ export class UnitRunner {
     if (this.#runner.servesInTurn && faultOf(experiment) === undefined && overlapsOnOneInstance(experiment)) return null;
     const { outcome, verdict } = yield* this.#examiner.judge(experiment, this.findings.listedGuessesFor(experiment), true);
     this.#fixCheck?.record({ experiment, outcome });
+    if (this.#runner.isRealTime) this.faultPlaces.note({ experiment, outcome }, verdict);
     if (hasMissedAim(experiment, outcome)) this.#missedAims.add(JSON.stringify(experiment));
     if (this.#knowledge.outcomes.hasLostLogin(outcome)) this.#withoutLogin.add(state.label);
     const overlapped = experiment.schedule.kind === 'together' ? outcome.steps.filter(cannotBeHeld) : (outcome.hit?.step ?? []);

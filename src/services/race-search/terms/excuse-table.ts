@@ -179,6 +179,14 @@ export const EXCUSES = {
     reason: 'the calls carry a version by which their receiver may drop a late update',
     words: { field: /version|revision|(^|[._])seq|updated_?at/i },
   },
+  'missing-effect': { basis: 'guess', reason: 'nothing has happened twice, and the service may be right to give up after the failure' },
+  'call-in-flight': { basis: 'guess', reason: 'the late write was refused, and no fence can stop a call that is already under way' },
+  'stalled-statement': { basis: 'guess', reason: 'a statement seldom takes as long as this lock lasts' },
+  'per-instance': {
+    basis: 'guess',
+    reason: 'each instance may be meant to do this for itself',
+    words: { place: /(^|_)(heartbeats?|health\w*|ping|alive|instances?|nodes?|workers?|process(es)?|stats)(_|$)/ },
+  },
   'other-input': { basis: 'guess', reason: 'a third party was asked once more, and gave another answer' },
 
   // The words of the following entries are matched in snake case.

@@ -40,7 +40,7 @@ export class ProcessView {
     this.#proc = join(this.root, 'proc');
   }
 
-  /** The threads that run, or wait for a core or a disk. On a loaded machine, silence on the wire does not show that. */
+  /** The threads that run, or wait for a core, a disk or the supervisor of the clock. On a loaded machine, silence on the wire does not show that. */
   busyThreads(): readonly string[] {
     const proc = this.#proc;
     const earlier = this.#files;
@@ -48,7 +48,7 @@ export class ProcessView {
     const busy: string[] = [];
     const look = (path: string): readonly string[] => {
       const fields = this.#read(`${proc}/${path}/stat`, earlier);
-      if (fields[0] === 'R' || fields[0] === 'D') busy.push(path);
+      if (fields[0] === 'R' || fields[0] === 'D' || fields[0] === 't') busy.push(path);
       return fields;
     };
     for (const pid of namesIn(proc).filter((name) => Number(name) > FIRST_PID)) {

@@ -17,6 +17,8 @@ export class ServerFence {
   #namespace: MountNamespace | null = null;
   #layer: Layer | null = null;
   #opened = Promise.resolve();
+  /** The words that put a server on the session's clock. */
+  clockPrefix: readonly string[] = [];
 
   /** Without this call, the servers get no layer. Rejects with LC_ENVIRONMENT. Call `close` even then. */
   openLayer(keeper: Keeper, projectFolders: readonly string[]): Promise<void> {
@@ -46,7 +48,11 @@ export class ServerFence {
     if (whyNoFence() !== null) return [];
     // Root in a user namespace cannot change to another user. It is only mapped to that user's id, so root has to own the files.
     if (isRoot() && usesUserNamespace()) execFileSync('chown', ['-R', `0:${process.getegid?.()}`, cwd]);
-    return [...(this.#namespace?.entrance ?? []), ...(isRoot() ? withoutNetwork(cwd, NOBODY, NOBODY) : withoutNetwork(cwd))];
+    return [
+      ...this.clockPrefix,
+      ...(this.#namespace?.entrance ?? []),
+      ...(isRoot() ? withoutNetwork(cwd, NOBODY, NOBODY) : withoutNetwork(cwd)),
+    ];
   }
 
   async close(): Promise<void> {

@@ -58,6 +58,7 @@ export class DatabaseProxy {
     server.on('data', (data: Buffer) => this.#read(() => this.#fromServer(received.add(data))));
     client.on('error', () => undefined).once('close', () => void this.#upstream.then(() => this.#close()));
     server.on('error', () => undefined).once('close', () => void this.#downstream.then(() => client.end()));
+    for (const event of ['end', 'close']) client.once(event, () => tap.noteClosing(link));
     client.once('end', () => void this.#upstream.then(() => this.#close()));
     for (const stream of [client, server]) stream.resume();
     if (client.destroyed || server.destroyed) this.#close();
@@ -95,7 +96,8 @@ export class DatabaseProxy {
       if (pending?.request) pending.origin = this.#link.instance.sources.of(bytes, this.#latestExchange, this.#link.clientPort);
       this.#upstream = this.#upstream.then(async () => {
         if (pending?.request) pending.asked = await this.#tap.ask(this.#link, pending.request);
-        if (!pending?.request || !this.#tap.control.delaysCommit(this.#link.instance.service, pending.request))
+        if (pending?.asked?.failure !== undefined) await this.#fail(pending, messages).catch(() => this.#close());
+        else if (!pending?.request || !this.#tap.control.delaysCommit(this.#link.instance.service, pending.request))
           this.#streams.server.write(bytes);
         else await this.#sendWithDelayedCommit(pending, messages).catch(() => this.#close());
       });
@@ -136,6 +138,19 @@ export class DatabaseProxy {
     await this.#until(() => this.#intercept === null);
     return received;
   };
+
+  /** Cuts the connection in place of the request, or lets its transaction fail as after a conflict. */
+  async #fail(pending: Pending, messages: readonly Buffer[]): Promise<void> {
+    const { failTransaction } = STORES[this.#link.peer as DatabaseName];
+    await this.#until(() => this.#pending[0] === pending);
+    await this.#downstream;
+    if (pending.asked?.failure !== 'conflict' || failTransaction === undefined) return this.#close();
+    const answer = await failTransaction(messages, pending.request?.kind === 'commit', {
+      login: this.#streams.login,
+      exchange: this.#exchange,
+    });
+    this.#read(() => this.#fromServer(answer));
+  }
 
   /** Follows the protocol in `commit-delay.ts`. */
   async #sendWithDelayedCommit(pending: Pending, messages: readonly Buffer[]): Promise<void> {
@@ -182,7 +197,9 @@ export class DatabaseProxy {
   #deliver(pending?: Pending): void {
     const bytes = Buffer.concat(this.#answer);
     this.#answer = [];
-    const content = pending?.request ? { ...this.#reader.take(pending.request), ...pending.origin } : null;
+    const content = pending?.request
+      ? { ...this.#reader.take(pending.request), ...pending.origin, ...(pending.asked?.failure && { collision: null }) }
+      : null;
     this.#downstream = this.#downstream.then(async () => {
       if (content === null || pending?.asked === undefined || (await this.#tap.answer(this.#link, pending.asked, content)))
         this.#streams.client.write(bytes);

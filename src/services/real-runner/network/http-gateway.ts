@@ -30,6 +30,8 @@ export interface GatewayParts {
   serviceAt(url: URL, caller: TappedInstance): (HttpTarget & { readonly service: string }) | undefined;
 }
 
+const UNAVAILABLE: HttpResponse = { status: 503, headers: { 'content-type': 'text/plain' }, body: Buffer.from('Service Unavailable') };
+
 /** The address that a client has connected to. */
 export const localHostOf = ({ localAddress = '' }: Socket): string => localAddress.replace(/^::ffff:/, '');
 
@@ -76,7 +78,8 @@ export class HttpGateway {
 
   async #serve(incoming: IncomingMessage, outgoing: ServerResponse): Promise<void> {
     const { socket } = incoming;
-    const given = await readRequest(incoming);
+    this.#parts.tap.incompleteCallCount++;
+    const given = await readRequest(incoming).finally(() => this.#parts.tap.incompleteCallCount--);
     const base = `${socket instanceof TLSSocket ? 'https' : 'http'}://${incoming.headers.host}`;
     const url = given && URL.canParse(base) ? new URL(given.path.startsWith('/') ? base + given.path : given.path, base) : null;
     const response = given && url && (await this.#call(url, { ...given, path: url.pathname + url.search }, socket).catch(() => null));
@@ -98,8 +101,16 @@ export class HttpGateway {
       target === undefined
         ? outside.answer(url.origin, message, this.#instance.id)
         : sendTo(target, message, { operation: owner?.operation, call: owner?.call });
-    return asStep(tap, link, textOfRequest({ ...message, headers }), carryOut);
+    return asStep(tap, link, textOfRequest({ ...message, headers }), { carryOut, socket, outage: UNAVAILABLE });
   }
+}
+
+interface Call<Answer> {
+  carryOut(owner: Owner | null): Promise<Answer | null>;
+  /** The connection of the service. */
+  readonly socket: Socket;
+  /** What the service gets during an outage. */
+  readonly outage: Answer;
 }
 
 /** Passes a call in the form of HTTP through the tap, and closes its link. Resolves with null if there is no answer, or if it is lost. */
@@ -107,8 +118,10 @@ export async function asStep<Answer extends Pick<HttpResponse, 'status' | 'body'
   tap: Tap,
   link: Link,
   text: string,
-  carryOut: (owner: Owner | null) => Promise<Answer | null>,
+  { carryOut, socket, outage }: Call<Answer>,
 ): Promise<Answer | null> {
+  const noteClosing = (): void => tap.noteClosing(link);
+  socket.once('close', noteClosing);
   try {
     const bytes = Buffer.from(text, 'latin1');
     const request = new HttpRequests().read(bytes) ?? { kind: 'call', statement: text.split(' ', 1).join() };
@@ -116,7 +129,7 @@ export async function asStep<Answer extends Pick<HttpResponse, 'status' | 'body'
     const opening = Buffer.from(line === SEND_MAIL ? 'MAIL FROM:' : `${line} HTTP/1.1`, 'latin1');
     const stepOrigin = link.instance.sources.of(opening, undefined, link.clientPort);
     const asked = await tap.ask(link, request);
-    const answer = await carryOut(asked.owner);
+    const answer = asked.failure === undefined ? await carryOut(asked.owner) : outage;
     if (answer === null) return null;
     const reader = new StepReader(link.peer, 0);
     reader.add('sent', bytes);
@@ -128,6 +141,7 @@ export async function asStep<Answer extends Pick<HttpResponse, 'status' | 'body'
   } finally {
     // `Successions` still references this link, and would otherwise treat its request as blocked on this call.
     link.isAwaiting = false;
+    socket.off('close', noteClosing);
     tap.links.delete(link);
   }
 }

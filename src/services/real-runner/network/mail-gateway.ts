@@ -31,7 +31,11 @@ export function acceptMail({ tap, outside, authority }: GatewayParts, instance: 
     }
     const summary = Buffer.from(`to ${mail.to.join(', ')}: "${oneLine(mail.subject, LONGEST_SUBJECT)}"`).toString('latin1');
     const deliver = async () => ({ status: await outside.deliver(mail, port), body: Buffer.alloc(0) });
-    const answer = await asStep(tap, link, `${SEND_MAIL} HTTP/1.1\r\n\r\n${summary}`, deliver);
+    const answer = await asStep(tap, link, `${SEND_MAIL} HTTP/1.1\r\n\r\n${summary}`, {
+      carryOut: deliver,
+      socket,
+      outage: { status: 451, body: Buffer.alloc(0) },
+    });
     if (answer === null) socket.destroy();
     else session.resume(`${answer.status} ${answer.status === 250 ? 'OK' : 'The mail is refused'}`);
   };

@@ -22,7 +22,7 @@ interface Poll {
   readonly times: number[];
   /** The instances that send it. */
   readonly nodes: Set<number>;
-  /** The date of its latest answer. */
+  /** The time of its latest answer. */
   seenMs: number;
   /** It has come again within the longest pause, and not at once. */
   isRegular?: boolean;
@@ -71,6 +71,13 @@ export class Routine {
   /** For each operation, the number of phases in which it has run. */
   readonly #phases = new Map<string, number>();
 
+  readonly #nowMs: () => number;
+
+  /** `nowMs` reads the services' monotonic clock. */
+  constructor(nowMs: () => number = Date.now) {
+    this.#nowMs = nowMs;
+  }
+
   get isEmpty(): boolean {
     return this.learnt.polls.size === 0;
   }
@@ -80,7 +87,7 @@ export class Routine {
     for (const signature of signatures) this.learnt.signatures.add(signature);
     for (const [key, known] of chances) if (known.chance < LEAST_CHANCE) this.learnt.chances.set(key, known);
     for (const [key, poll] of polls) {
-      const own = getOrCreate(this.learnt.polls, key, () => poll);
+      const own = getOrCreate(this.learnt.polls, key, () => ({ ...poll, seenMs: this.#nowMs() }));
       own.hasWriters ||= poll.hasWriters;
       own.drainedSignature ??= poll.drainedSignature;
     }
@@ -128,7 +135,7 @@ export class Routine {
     const learnPoll = (): Poll =>
       getOrCreate(polls, `${service} ${statement}`, (): Poll => ({ service, step, times: [], nodes: new Set(), seenMs: 0 }));
     if (this.isLearning) signatures.add(signature);
-    if (this.isLearning && opensWork) learnPoll().times.push(performance.now());
+    if (this.isLearning && opensWork) learnPoll().times.push(this.#nowMs());
     const isRoutine = this.hasStep(step);
     for (const poll of isRoutine ? [] : [...polls.values()].filter((each) => mayFind(each, step))) {
       poll.hasWriters = true;
@@ -145,19 +152,19 @@ export class Routine {
   }
 
   #noteAnswer(poll: Poll, step: ServiceStep): void {
-    const pauseMs = Date.now() - poll.seenMs;
+    const pauseMs = this.#nowMs() - poll.seenMs;
     poll.isRegular ||= pauseMs > 200 && pauseMs < LONGEST_POLL_PAUSE_MS && poll.nodes.has(step.node);
-    poll.seenMs = Date.now();
+    poll.seenMs = this.#nowMs();
     poll.nodes.add(step.node);
     const hasAskedBefore = this.due.get(poll)?.delete(step.node) === false;
     // A poll that returns rows may fill a cache, of which each instance has its own. But perhaps only a leader sends it.
     if (this.hasStep(step) && (step.isEmpty || hasAskedBefore || this.due.get(poll)?.size === 0)) this.due.delete(poll);
   }
 
-  /** A service in `blocked` waits at its server for a job. Polls begin anew at `startMs`, the date of the latest start. */
+  /** A service in `blocked` waits at its server for a job. Polls begin anew at `startMs`, the time of the latest start. */
   isAnyDue(blocked: readonly string[], startMs: number): boolean {
     const isExpected = ({ seenMs, isRegular }: Poll): boolean =>
-      Math.max(seenMs, isRegular ? startMs : 0) > Date.now() - LONGEST_POLL_PAUSE_MS;
+      Math.max(seenMs, isRegular ? startMs : 0) > this.#nowMs() - LONGEST_POLL_PAUSE_MS;
     return [...this.due.keys()].some((poll) => isExpected(poll) && !blocked.includes(poll.service));
   }
 

@@ -6,9 +6,9 @@
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 
-import { type OpenRequest, type Patcher, StepControl, type TracedStep } from '../../experiments/index.ts';
+import { isFailure, type OpenRequest, type Patcher, StepControl, type StepFailure, type TracedStep } from '../../experiments/index.ts';
 import type { ServiceStep } from '../../steps/index.ts';
-import { isHousekeeping, type StepContent } from '../../stores/index.ts';
+import { isHousekeeping, rulesOf, type StepContent } from '../../stores/index.ts';
 import type { ServiceRequest } from '../../wire/index.ts';
 import type { Sources, StepOrigin } from '../sources/sources.ts';
 import { isWorthHolding, Routine } from './routine.ts';
@@ -56,6 +56,8 @@ export interface Link {
   /** Its peer is expected to say something. */
   isAwaiting: boolean;
   isDelayed?: boolean;
+  /** The real time of its latest request. */
+  askedMs: number;
   /** It has sent a blocking command, such as BRPOP. */
   waitsForWork?: boolean;
   /** Its latest request is no background work. */
@@ -73,13 +75,15 @@ export interface Asked {
   readonly isLate: boolean;
   /** As in a step. */
   readonly sentAt: number;
+  /** Present if the request has to fail instead of reaching its peer. */
+  readonly failure?: StepFailure | undefined;
 }
 
 export class Tap {
-  readonly control = new StepControl(() => Math.round(1000 * performance.now()));
+  readonly control: StepControl;
   /** The steps since `beginPhase` whose stacks are known. */
   traced: TracedStep[] = [];
-  readonly routine = new Routine();
+  readonly routine: Routine;
   /** Present during the trial of a remedy. It applies to the connections that are opened from then on. */
   patcher: Patcher | null = null;
   /** While it is true, steps are those of processes that start. */
@@ -95,16 +99,33 @@ export class Tap {
   /** The `idleTransactions` that have not ended in time. */
   readonly leakedTransactions = new Map<string, string>();
   readonly links = new Set<Link>();
+  onStep = (_step: ServiceStep): void => undefined;
+  /** The outside calls of which only a part has arrived. The kernel may delay the rest in real time. */
+  incompleteCallCount = 0;
+  /** Since `beginPhase`, a service has closed the connection of a held step. */
+  hasAbandonedStep = false;
   /** Those that have sent a statement since `beginPhase`. */
   readonly #operations = new Set<string>();
   readonly #heldOwners = new Set<Owner | null>();
   readonly #successions = new Successions();
+  /** The link that the schedule holds. */
+  #scheduledHold: Link | null = null;
   #paused: (() => void)[] | null = null;
   #suspended = { instances: [] as readonly TappedInstance[], held: [] as (() => void)[] };
   /** Null unless polls are being held. */
   #heldPolls: (() => void)[] | null = null;
-  /** The date of the latest step of a process that was starting. */
+  /** The time of the latest step of a process that was starting. */
   #startMs = 0;
+  /** The failure that the next commit of that link gets. */
+  #failingCommit: { readonly link: Link; readonly failure: StepFailure } | null = null;
+  readonly #nowMs: () => number;
+
+  /** `nowMs` reads the services' monotonic clock. */
+  constructor(nowMs: () => number = Date.now) {
+    this.#nowMs = nowMs;
+    this.control = new StepControl(() => Math.round(1000 * nowMs()));
+    this.routine = new Routine(nowMs);
+  }
 
   /** The services that wait at their server for a job. */
   get #blockedServices(): readonly string[] {
@@ -121,6 +142,10 @@ export class Tap {
   /** Whether a poll has yet to see what was written. */
   get hasDuePolls(): boolean {
     return this.routine.isAnyDue(this.#blockedServices, this.#startMs);
+  }
+
+  get holdsBackgroundWork(): boolean {
+    return this.#scheduledHold?.isForRequest === false;
   }
 
   get heldPollCount(): number {
@@ -148,14 +173,20 @@ export class Tap {
   }
 
   open(instance: TappedInstance, peer: string): Link {
-    const link = { instance, peer, isAwaiting: true, isForRequest: false, holds: 0 };
+    const link = { instance, peer, isAwaiting: true, askedMs: performance.now(), isForRequest: false, holds: 0 };
     this.links.add(link);
     return link;
+  }
+
+  /** The service has closed the connection. */
+  noteClosing(link: Link): void {
+    this.hasAbandonedStep ||= link === this.#scheduledHold;
   }
 
   beginPhase(): void {
     this.control.beginPhase();
     this.traced = [];
+    [this.#failingCommit, this.hasAbandonedStep] = [null, false];
     this.routine.beginPhase(this.#operations);
     this.#operations.clear();
   }
@@ -224,8 +255,20 @@ export class Tap {
     const isPoll = isBackground && opensWork && isWorthHolding(poll);
     const queue = paused ?? (isPoll ? this.#heldPolls : null);
     if (queue !== null) await this.#hold(link, owner, queue);
-    if (this.control.holdsRequest({ service, node, isBackground }, link.peer, request)) await this.#hold(link, owner);
-    return { owner, isLate, sentAt: this.control.steps.length };
+    const effect = this.control.effectOnRequest({ service, node, isBackground }, link.peer, request);
+    if (effect === 'hold') await this.#hold(link, owner);
+    link.askedMs = performance.now();
+    const failure = isFailure(effect) ? effect : request.kind === 'commit' ? this.#takeFailureOfCommit(link) : undefined;
+    return { owner, isLate, sentAt: this.control.steps.length, failure };
+  }
+
+  /** A transaction of MongoDB may use any connection of its process. */
+  #takeFailureOfCommit(committing: Link): StepFailure | undefined {
+    const { link, failure } = this.#failingCommit ?? {};
+    const mayBeOtherLink = rulesOf(committing.peer).model === 'documents' && link?.peer === committing.peer;
+    if (link !== committing && !(mayBeOtherLink && link?.instance === committing.instance)) return undefined;
+    this.#failingCommit = null;
+    return failure;
   }
 
   /** Resolves when the answer may go to the service, with false if it is lost. */
@@ -246,6 +289,7 @@ export class Tap {
     link.transaction = content.isInTransaction ? { owner, lockingText } : undefined;
     const effect = this.control.effectOn(this.#add(link, owner, { ...content, sentAt }, opensWork));
     if (effect === 'hold') await this.#hold(link, owner);
+    if (isFailure(effect)) this.#failingCommit = { link, failure: effect };
     if (effect === null && this.control.answerDelayMs > 0) await this.#delay(link);
     // A process that saw its connection break would still answer its client with status 500.
     if (effect === 'kill') await link.instance.stop();
@@ -265,11 +309,12 @@ export class Tap {
     const isBackground = owner === null;
     const step = this.control.record({ service: instance.service, node: instance.id, isBackground, ...owner }, content);
     this.routine.note(instance.service, step, opensWork);
-    if (this.isStarting) this.#startMs = Date.now();
+    if (this.isStarting) this.#startMs = this.#nowMs();
     instance.isUsed ||= !this.isStarting && !this.routine.hasStep(step);
     if (isBackground && step.writes.length > 0) instance.backgroundWrites.add(step.idleSignature ?? step.signature);
     // XREAD gives each entry to all readers.
     if (step.kind === 'job' && !step.isEmpty && step.verb !== 'XREAD') this.queueConsumers.add(instance.service);
+    this.onStep(step);
     if (stack !== undefined) this.traced.push({ step, stack });
     return step;
   }
@@ -284,9 +329,11 @@ export class Tap {
   async #hold(link: Link, owner: Owner | null, queue?: (() => void)[]): Promise<void> {
     link.holds++;
     this.#heldOwners.add(owner);
+    if (queue === undefined) this.#scheduledHold = link;
     await new Promise<void>((resolve) => (queue === undefined ? this.control.addHold(resolve) : queue.push(resolve)));
     this.#heldOwners.delete(owner);
     link.holds--;
+    if (this.#scheduledHold === link) this.#scheduledHold = null;
     if (queue === undefined && owner === null) this.routine.emptyPolls.clear();
   }
 }

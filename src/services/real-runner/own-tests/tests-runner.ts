@@ -39,7 +39,7 @@ export class TestsRunner implements ComparedRunner {
 
   /** A broken connection may end the test's process too. */
   get abilities(): readonly Ability[] {
-    return this.#current.abilities.filter((ability) => !this.#isInProcess || (ability !== 'kill' && ability !== 'reset'));
+    return this.#current.abilities.filter((ability) => !this.#isInProcess || !['kill', 'reset', 'fail'].includes(ability));
   }
 
   get frontCount(): number {

@@ -13,6 +13,7 @@ import type { SharedSetup } from '../run/saved-setup.ts';
 /** The fields that the search adds to the thread's `workerData`. */
 export interface SessionData {
   readonly sharedSetup: SharedSetup | null;
+  readonly skipsTime: boolean;
 }
 
 export type Order =

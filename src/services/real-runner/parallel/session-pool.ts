@@ -25,7 +25,7 @@ export class SessionPool {
   readonly #open = new Set<Promise<unknown>>();
   #admitsSessions = true;
 
-  constructor(first: RealRunner, options: ParallelOptions, data: SessionData = { sharedSetup: null }) {
+  constructor(first: RealRunner, options: ParallelOptions, data: SessionData = { sharedSetup: null, skipsTime: false }) {
     this.#first = first;
     this.#options = options;
     this.#pool = new ThreadPool({ ...options.thread, data: { ...options.thread.data, ...data }, stopRequest: { do: 'close' } });

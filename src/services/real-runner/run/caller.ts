@@ -86,6 +86,15 @@ export class Caller implements GatedClient {
     return this.answer !== null || (this.#waiting.length > 0 && this.sent >= this.#allowed && this.#open.size === 0);
   }
 
+  get hasOpenRequest(): boolean {
+    return this.#open.size > 0;
+  }
+
+  /** Whether its latest request got an error or no answer. */
+  get hasFailedRequest(): boolean {
+    return (this.#latest?.status ?? 500) >= 400;
+  }
+
   /** Its own code runs, and may be about to send a request. */
   get isBetweenRequests(): boolean {
     return this.answer === null && this.#waiting.length === 0 && this.#open.size === 0;
@@ -146,8 +155,14 @@ export class Caller implements GatedClient {
     return twin && twin.status < 400 ? twin : own;
   }
 
-  #watchTimeout(): void {
-    if (!this.isAtRest) this.#waitedMs += TIMEOUT_TICK_MS / (this.#parts.isComputing() ? PATIENCE : 1);
+  /** Skipped time counts towards the call's duration and timeout. */
+  noteSkipped(ms: number): void {
+    if (this.#startMs !== null) this.#startMs -= ms;
+    this.#watchTimeout(ms);
+  }
+
+  #watchTimeout(skippedMs?: number): void {
+    if (!this.isAtRest) this.#waitedMs += skippedMs ?? TIMEOUT_TICK_MS / (this.#parts.isComputing() ? PATIENCE : 1);
     if (this.#waitedMs > this.#parts.timeoutMs) this.#end(null, 'LC_TIMEOUT');
   }
 

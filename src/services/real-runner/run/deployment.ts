@@ -23,6 +23,7 @@ import type { Outside } from '../network/outside.ts';
 import { Tap } from '../network/tap.ts';
 import type { DatabaseAddresses, Endpoint, Launch, RealProgram, Variables } from '../program.ts';
 import { SqliteDatabases } from '../sqlite/sqlite-databases.ts';
+import { SkippedClock } from '../time/skipped-clock.ts';
 import { addressOf, choosePort, instancesAt, servicePortsOf } from './addresses.ts';
 import { type TrustFiles, withOutsideCalls, writeTrustFiles } from './environment.ts';
 import { FileStates } from './file-states.ts';
@@ -44,6 +45,7 @@ export interface Identity {
 export interface DeploymentParts {
   readonly program: RealProgram;
   readonly isFenced: boolean;
+  readonly skipsTime?: boolean | undefined;
   /**
    * Present if the caller runs the services itself, so that files stay real. Each database listens on its `ownPort` of loopback,
    * and the services reach it through the caller's proxy at `port`.
@@ -58,7 +60,8 @@ export interface DeploymentParts {
 }
 
 export class Deployment {
-  readonly tap = new Tap();
+  readonly clock = new SkippedClock();
+  readonly tap = new Tap(() => this.clock.nowMs);
   readonly files: PrivateFiles;
   readonly sqlite: SqliteDatabases;
   readonly fileStates = new FileStates(this);
@@ -151,7 +154,8 @@ export class Deployment {
     if (reason !== null) throw new LightconeError('LC_ENVIRONMENT', reason);
     if (this.#frontService === undefined)
       throw new LightconeError('LC_USAGE', 'every service has `port: null`: clients need one that listens');
-    const keeper = await startKeeper();
+    const opened = this.#openClock();
+    const keeper = await startKeeper().finally(() => opened);
     this.#keeper = keeper;
     const folder = join(keeper.folder, 'run');
     mkdirSync(folder, { mode: 0o700 });
@@ -177,9 +181,20 @@ export class Deployment {
     }, WATCH_MS);
   }
 
+  async #openClock(): Promise<void> {
+    const { program, isFenced, skipsTime, fail } = this.#parts;
+    if (skipsTime !== true) this.clock.obstacle = '--no-skip-time is given';
+    else if (!isFenced) this.clock.obstacle = '--no-fence is given';
+    else if (program.databases.some(({ serverUrl }) => serverUrl !== undefined))
+      this.clock.obstacle = 'the server of --database has its own clock';
+    else if (program.runsTests) this.clock.obstacle = "the project's tests have their own timeouts";
+    else await this.clock.open(fail);
+    this.#serverFence.clockPrefix = this.clock.prefixFor('server');
+  }
+
   async #openInstances(folder: string): Promise<void> {
     const { program, isFenced, databaseLinks, identity } = this.#parts;
-    const { files } = this;
+    const [{ files }, clockPrefix] = [this, this.clock.prefixFor('service')];
     await files.open(folder, isFenced && databaseLinks === undefined, identity?.scratch);
     const [scratch, trustFolder] = [files.layeredScratch, identity?.trustFolder ?? folder];
     this.#trustFiles = writeTrustFiles(this.#authority, files.root, trustFolder);
@@ -195,7 +210,7 @@ export class Deployment {
       for (const name of definition.instances) {
         const [id, port] = [this.instances.length + 1, await choosePort(program, definition, isFenced, this.#ports)];
         const mustListen = definition === this.#frontService || typeof definition.port === 'number';
-        const options = { id, name, definition, port, mustListen, isFenced, folder: join(folder, String(id)), files, onCrash };
+        const options = { id, name, definition, port, mustListen, isFenced, clockPrefix, folder: join(folder, String(id)), files, onCrash };
         this.#instances = [...this.#instances, new Instance(options)];
       }
     if (program.client !== undefined) {
@@ -210,6 +225,7 @@ export class Deployment {
         port,
         mustListen: false,
         isFenced,
+        clockPrefix,
         folder: join(folder, String(id)),
         files,
         onCrash,
@@ -377,5 +393,6 @@ export class Deployment {
     await Promise.allSettled([...this.servers.values()].map((server) => server.close()));
     await Promise.all([this.files.close(), this.#serverFence.close(), this.#ports.close()]);
     await this.#keeper?.close();
+    await this.clock.close();
   }
 }

@@ -35,6 +35,8 @@ export interface InstanceOptions {
   readonly port: number;
   readonly mustListen: boolean;
   readonly isFenced: boolean;
+  /** The words that put its processes on the session's clock. */
+  readonly clockPrefix: readonly string[];
   /** Lightcone's own folder for it. */
   readonly folder: string;
   readonly files: PrivateFiles;
@@ -74,7 +76,7 @@ export class Instance implements TappedInstance, HttpTarget {
     this.dataFolder = options.files.createDataFolder(options.id);
     this.output = new Output(join(options.folder, 'output.log'));
     this.sources = new Sources(options.folder, options.files.root);
-    this.machine = new Machine(options.isFenced ? options.files.entrance : null);
+    this.machine = new Machine(options.isFenced ? [...options.clockPrefix, ...options.files.entrance] : null);
   }
 
   get isUp(): boolean {

@@ -2,6 +2,7 @@
 
 import { LightconeError } from '../../../base/core/index.ts';
 import {
+  type Ability,
   type Experiment,
   type ExperimentReply,
   type ExperimentRequest,
@@ -10,10 +11,12 @@ import {
   REAL_TIME_ABILITIES,
   type Runner,
   refusalsIn,
+  SKIPPED_TIME_ABILITIES,
   type Timing,
   type Work,
 } from '../../experiments/index.ts';
 import { type LearntRoutine, LONGEST_POLL_PAUSE_MS } from '../network/routine.ts';
+import { ExperimentTime } from '../time/experiment-time.ts';
 import type { Instance } from './instance.ts';
 import { complaintIn } from './output.ts';
 import { type Effort, ReplayedStates } from './replayed-states.ts';
@@ -24,6 +27,8 @@ import { CurrentStart } from './starting-states.ts';
 export const LONG_WAIT_MS = 1500;
 /** Outlasts a lease or a sweeper of one minute. */
 export const RECOVERY_MS = 65_000;
+/** Outlasts a lease of one hour. */
+const LONGEST_STALL_MS = 3_900_000;
 /** Times in whole seconds have to differ between a run and its twin. */
 const TWIN_SHIFT_MS = 1000;
 /** A login that expires sooner is renewed before an experiment. */
@@ -55,7 +60,6 @@ export function createRunner(session: Session): RealRunner {
 }
 
 export class RealRunner implements Runner {
-  readonly abilities = REAL_TIME_ABILITIES;
   readonly isRealTime = true;
   readonly timing: Timing;
   readonly instanceNames: readonly string[];
@@ -69,6 +73,7 @@ export class RealRunner implements Runner {
   readonly #session: Session;
   /** Null without a recording. */
   readonly #start: CurrentStart | null;
+  readonly #time: ExperimentTime;
   readonly #groupEnds = new Map<string, number>();
   /** The refusals that operations also get with a new login. */
   readonly #usualRefusals = new Set<string>();
@@ -91,6 +96,7 @@ export class RealRunner implements Runner {
     const { program, deployment, waiting } = session;
     this.#session = session;
     this.states = states;
+    this.#time = new ExperimentTime(session);
     this.#start = states === undefined ? null : new CurrentStart(states);
     this.#writesOfStart = deployment.instances.flatMap((instance) =>
       [...instance.backgroundWrites].filter((each) => !instance.writesBeforeListening.has(each)).map((each) => [instance, each] as const),
@@ -107,12 +113,17 @@ export class RealRunner implements Runner {
       retryMs: 100,
       longestHoldMs: 3000,
       stallMs: 8000,
+      longestStallMs: LONGEST_STALL_MS,
       lagMs: 0,
       get longWaitMs() {
         return Math.max(program.settleMs ?? 0, hasWorkers || !deployment.tap.routine.isEmpty ? LONGEST_POLL_PAUSE_MS : LONG_WAIT_MS);
       },
       recoveryMs: RECOVERY_MS,
     };
+  }
+
+  get abilities(): readonly Ability[] {
+    return [...REAL_TIME_ABILITIES, ...(this.#session.deployment.clock.obstacle === null ? SKIPPED_TIME_ABILITIES : [])];
   }
 
   get servesInTurn(): boolean {
@@ -158,8 +169,14 @@ export class RealRunner implements Runner {
   async #reply({ experiment, processes }: ExperimentRequest): Promise<ExperimentReply> {
     try {
       if (experiment.patch !== undefined) await this.#usePatch(experiment.patch);
-      let reply = await this.#attempt(experiment, processes);
-      while (reply === null) reply = await this.#attempt(experiment, processes);
+      // Timers count from the start of their process.
+      if (experiment.schedule.kind === 'periodic') this.#demandRestart();
+      const reply = await this.#carryOut(experiment, processes);
+      if (processes === 'any' || processes === 'traced')
+        await this.#time.checkDate(experiment, reply.outcome, async (restarts) => {
+          if (restarts) this.#demandRestart();
+          return (await this.#carryOut({ ...experiment, isTwin: false }, 'any')).outcome;
+        });
       this.onOutcome(experiment, reply.outcome);
       return { ...reply, ...(this.states && { keptBuilds: this.states.pruneBuilds() }) };
     } catch (error) {
@@ -175,6 +192,17 @@ export class RealRunner implements Runner {
         .replace('does not start', 'does not start again');
       return { outcome: null, isFresh: true, breakdown: { kind: 'stays-down', service: instance.service, error: '', summary } };
     }
+  }
+
+  async #carryOut(experiment: Experiment, processes: ExperimentRequest['processes']) {
+    for (;;) {
+      const reply = await this.#attempt(experiment, processes);
+      if (reply !== null) return reply;
+    }
+  }
+
+  #demandRestart(): void {
+    [this.#isFresh, this.#needsRestart, this.#mustStopAll] = [false, true, true];
   }
 
   /** What a service writes as it starts is no effect of a call. A worker may be silent for a moment before it has written all of that. */
@@ -267,9 +295,6 @@ export class RealRunner implements Runner {
   ): Promise<{ readonly outcome: Outcome; readonly isFresh: boolean } | null> {
     const session = this.#session;
     const key = keyOfTwins(experiment);
-    const shiftMs =
-      experiment.isTwin === true && !experiment.mayShareTimes ? (this.#groupEnds.get(key) ?? 0) + TWIN_SHIFT_MS - Date.now() : 0;
-    if (shiftMs > 0) await session.waiting.sleep(shiftMs);
     const effort = this.#needsRestart ? 'restart' : this.#hasRestarted && this.#keepsLoginsInMemory ? 'rebuild' : 'continue';
     this.#noteBuilt((await this.#start?.enter(experiment, effort)) ?? null);
     await this.#reset(processes !== 'any' && processes !== 'traced');
@@ -279,10 +304,16 @@ export class RealRunner implements Runner {
     if (traced.length > 0) await session.waiting.rest();
     const [isFresh, wasRestarted, starts] = [this.#isFresh, this.#hasRestarted, session.deployment.startCount];
     const stage = new RealStage(session, experiment, this.timing, this.observations);
-    const isIdle = experiment.prefix.length + experiment.calls.length === 0 && experiment.patch === undefined;
+    const { prefix, calls, patch, schedule, settleMs, isTwin, mayShareTimes } = experiment;
+    const isIdle =
+      prefix.length + calls.length === 0 && patch === undefined && schedule.kind === 'serial' && settleMs <= this.timing.longWaitMs;
+    const shiftMs = isTwin === true && !mayShareTimes ? (this.#groupEnds.get(key) ?? 0) + TWIN_SHIFT_MS - Date.now() : 0;
     this.#isCarryingOut = true;
-    session.deployment.tap.routine.isLearning = isIdle;
-    const observed = await stage.carryOut();
+    const { outcome: observed, needsRestart } = await this.#time.run(async () => {
+      if (shiftMs > 0) await session.waiting.sleep(shiftMs);
+      session.deployment.tap.routine.isLearning = isIdle;
+      return stage.carryOut();
+    });
     session.deployment.tap.routine.isLearning = false;
     this.#isCarryingOut = false;
     for (const { sources } of traced) sources.stopTracing();
@@ -292,9 +323,9 @@ export class RealRunner implements Runner {
     this.#isFresh = false;
     this.#hasRestarted ||= hasLostProcess;
     this.#needsRestart = [outcome.answers, outcome.prefixAnswers, outcome.probeAnswers].flat().some(({ error }) => error === 'LC_TIMEOUT');
-    if (experiment.isTwin !== true) this.#groupEnds.set(key, stage.groupEndMs);
-    this.#mustStopAll = mustRestart;
-    this.#needsRestart ||= mustRestart;
+    if (experiment.isTwin !== true) this.#groupEnds.set(key, Math.min(Date.now(), stage.groupEndMs));
+    this.#mustStopAll = mustRestart || needsRestart;
+    this.#needsRestart ||= this.#mustStopAll;
     const { hasLateFile } = session.deployment.sqlite;
     if (hasLateFile) await session.readStoredCode();
     if (stage.isSpoiled || mustRepeat || hasLateFile) return null;

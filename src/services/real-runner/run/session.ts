@@ -89,7 +89,7 @@ export class Session {
     this.program = program;
     this.#options = options;
     this.signal = AbortSignal.any([this.#failure.signal, ...(options.signal === undefined ? [] : [options.signal])]);
-    const [{ signal }, { isFenced }] = [this, options];
+    const [{ signal }, { isFenced, skipsTime }] = [this, options];
     const fail = (error: unknown): void => this.#failure.abort(error);
     const refuseHttp2 = (): void =>
       fail(new LightconeError('LC_USAGE', 'an operation speaks HTTP/2, which only `simulate` can order: use HTTP/1 here'));
@@ -106,7 +106,10 @@ export class Session {
     this.outside = new Outside({ program, mail: this.test.mail, runStub: (work) => this.test.run(work), fail });
     const { identity, startMs = Date.now() } = options.setupStore?.shared ?? {};
     this.startMs = startMs;
-    this.deployment = new Deployment({ program, isFenced, identity, outside: this.outside, signal, fail });
+    this.deployment = new Deployment({ program, isFenced, skipsTime, identity, outside: this.outside, signal, fail });
+    this.deployment.clock.onStep = (ms) => {
+      for (const caller of this.#callers.values()) caller.noteSkipped(ms);
+    };
     this.fileReview = new FileReview(this.deployment, options.onNotice);
     this.waiting = new Waiting(this.deployment, isFenced, signal);
   }

@@ -12,7 +12,7 @@ import {
   type Timing,
   withLines,
 } from '../../experiments/index.ts';
-import { faultOf } from '../../faults/index.ts';
+import { faultOf, overlapFaultOf } from '../../faults/index.ts';
 import { sendTo } from '../network/http-messages.ts';
 import type { Tap } from '../network/tap.ts';
 import type { Caller } from './caller.ts';
@@ -44,6 +44,15 @@ export class RealStage implements Stage {
   isSpoiled = false;
   /** The date at which the last call of the group ended. */
   groupEndMs = 0;
+  readonly timers: NonNullable<Stage['timers']> = {
+    travel: async (ms) => void (await this.#session.waiting.sleep(ms, undefined, true)),
+    keepOneInstance: async () => {
+      const { instances } = this.#session.deployment;
+      await Promise.all(
+        instances.filter((each) => instances.find(({ service }) => service === each.service) !== each).map((each) => each.stop()),
+      );
+    },
+  };
   readonly #tap: Tap;
   readonly #session: Session;
   readonly #experiment: Experiment;
@@ -51,6 +60,8 @@ export class RealStage implements Stage {
   readonly #callers = new Map<number, Caller>();
   #loginWait: LoginWait | null = null;
   #hasNeededPollers = false;
+  #hasBegunGroup = false;
+  #stall: Outcome['stall'];
 
   constructor(session: Session, experiment: Experiment, timing: Timing, observations: Observations) {
     this.#session = session;
@@ -62,11 +73,11 @@ export class RealStage implements Stage {
   }
 
   get nowMs(): number {
-    return performance.now();
+    return this.#session.deployment.clock.nowMs;
   }
 
   get dateMs(): number {
-    return Date.now();
+    return this.#session.deployment.clock.dateMs;
   }
 
   get contents(): Contents {
@@ -86,15 +97,27 @@ export class RealStage implements Stage {
     this.#callers.set(call.id, this.#session.call(call, { state: this.state, streamName, delayMs }));
   }
 
+  /** Lets the time pass while a step is held. It ends when the service no longer waits for that step. */
+  async #stallFor(ms: number, isOver?: () => boolean): Promise<void> {
+    const [tap, first] = [this.#tap, this.#callers.get(this.#experiment.calls[0]?.id ?? 0)];
+    const wasOpen = first?.hasOpenRequest === true && !tap.holdsBackgroundWork;
+    // A service may answer its client without closing the connection of the call that it has given up.
+    const hasGivenUp = (): boolean => tap.hasAbandonedStep || (wasOpen && !first.hasOpenRequest && first.hasFailedRequest);
+    await this.#session.waiting.sleep(ms, () => hasGivenUp() || isOver?.() === true);
+    this.#stall = hasGivenUp() ? 'gave-up' : 'resumed';
+  }
+
   /** A wait for background work ends when the workers have no job left, if a whole wait has shown that nothing comes after that. */
-  async sleep(wantedMs: number): Promise<void> {
+  async sleep(wantedMs: number, isOver?: () => boolean): Promise<void> {
     const [{ waiting }, { drains, lateWrites }] = [this.#session, this.#observations];
     const { schedule, settleMs, prefix, calls, isTwin } = this.#experiment;
     const { longWaitMs, quietMs } = this.timing;
     // A serial run has to meet the same timeouts of the service as the overlap did.
     const isSerialHold = schedule.kind === 'serial' && schedule.hold !== undefined && this.control.heldCount > 0;
     const fault = faultOf(this.#experiment);
-    if (fault?.effect === 'interrupts' || isSerialHold) return void (await waiting.sleep(wantedMs));
+    const isStall = isOver !== undefined || (overlapFaultOf(this.#experiment) !== undefined && this.#stall === undefined);
+    if (isStall && calls.length > 0 && this.control.heldCount > 0) return this.#stallFor(wantedMs, isOver);
+    if ((fault !== undefined && fault.effect !== 'repeats') || isSerialHold) return void (await waiting.sleep(wantedMs, isOver));
     if (this.#tap.routine.isLearning) {
       await waiting.sleep(wantedMs);
       // If there are any polls, slower ones are likely too.
@@ -176,7 +199,9 @@ export class RealStage implements Stage {
   }
 
   async recover(): Promise<void> {
-    if (this.#session.deployment.instances.some(({ isUp }) => !isUp)) await this.#session.start();
+    const { schedule } = this.#experiment;
+    const keepsOneInstance = 'hasOneInstance' in schedule && this.#hasBegunGroup;
+    if (!keepsOneInstance && this.#session.deployment.instances.some(({ isUp }) => !isUp)) await this.#session.start();
   }
 
   beginAlone(call: OperationCall, state: unknown): Caller {
@@ -192,6 +217,7 @@ export class RealStage implements Stage {
     const { outside } = this.#session;
     const { calls } = this.#experiment;
     if (calls.length > 0) this.#tap.holdPolls(calls.every(({ holdsPollers }) => holdsPollers));
+    this.#hasBegunGroup = true;
     outside.beginPhase();
     return () => ({ outsideCalls: [...outside.calls], stubState: outside.stubWrites.overwritten });
   }
@@ -226,6 +252,7 @@ export class RealStage implements Stage {
       ...(this.#tap.patcher && { patchReport: this.#tap.patcher.takeReport() }),
       ...(this.#loginWait && calls[1] && { loginLock: findLoginLock(this.#loginWait, calls[1].id, observed.steps) }),
       ...(this.#hasNeededPollers && { hasNeededPollers: true }),
+      ...(this.#stall && { stall: this.#stall }),
       heldMs: nominalHoldOf(observed.heldMs),
     };
     return this.#session.storedCode.annotate(withLines(outcome, this.#tap.traced));

@@ -1,11 +1,15 @@
 /**
- * Waiting in real time. Only time in which nothing computes counts towards a limit, so a slow or busy machine changes no schedule.
+ * Waiting for the services. Only time in which nothing computes counts towards a limit, so a slow or busy machine changes no schedule.
  * The services are at rest when no statement is open, no thread runs, and nothing but routine has been sent for a moment.
+ * Within an experiment, the time in which they sleep is skipped.
  */
 
 import { setImmediate as nextTurn } from 'node:timers/promises';
+import { isEmbedded } from '../../stores/index.ts';
 import { LONGEST_POLL_PAUSE_MS } from '../network/routine.ts';
+import type { Link } from '../network/tap.ts';
 import type { DatabaseName } from '../program.ts';
+import { Pace } from '../time/pace.ts';
 import type { Deployment } from './deployment.ts';
 
 /** Without the fence the threads cannot be seen, so only a longer silence shows rest. */
@@ -15,6 +19,12 @@ const LONGEST_UNREST_MS = 20_000;
 /** The most by which computing can delay a limit. */
 const LONGEST_DELAY_MS = 60_000;
 const LONGEST_TICK_MS = 20;
+/** A statement that has been open for this long waits for a lock or a timer, and not for a disk. */
+const SHORTEST_SLEEPING_STATEMENT_MS = 20;
+/** A wait for an event skips time after this much silence, in steps of at most a second. */
+const SILENCE_BEFORE_SKIP_MS = 60;
+/** A coarse wait is cut off after this much real time. */
+const LONGEST_COARSE_WAIT_MS = 45_000;
 
 export function abortable<T>(promise: Promise<T>, signal: AbortSignal): Promise<T> {
   return new Promise((resolve, reject) => {
@@ -29,6 +39,12 @@ export class Waiting {
   readonly quietMs: number;
   /** How often the services have not come to rest. */
   restlessCount = 0;
+  /** Shorter waits take real time. It is infinite between experiments, where the date has to stay right. */
+  shortestSkipMs = Number.POSITIVE_INFINITY;
+  /** If time turns out not to be skippable, a wait is cut off when more than this is left. */
+  longestRealMs = Number.POSITIVE_INFINITY;
+  /** How often a wait was cut off because time could not be skipped. */
+  cutOffCount = 0;
   readonly #deployment: Deployment;
   readonly #signal: AbortSignal;
   /** Threads that were never seen to pause, such as those that spin while they wait for work. */
@@ -66,6 +82,23 @@ export class Waiting {
     for (let leftMs = ms; leftMs > 0; leftMs = endMs - performance.now()) await this.#tick(leftMs);
   }
 
+  #maySkip(ms: number): boolean {
+    return ms >= this.shortestSkipMs && this.#deployment.clock.obstacle === null;
+  }
+
+  /** Takes one step of the clock, unless Lightcone owes the services an answer. Resolves with the time that was skipped. */
+  async #skip(mostMs: number, grainMs: number): Promise<number> {
+    const { tap, clock, servers } = this.#deployment;
+    const { leadMs } = clock;
+    const sleepsInStore = ({ peer, isDelayed, askedMs }: Link): boolean =>
+      (isEmbedded(peer) || servers.has(peer as DatabaseName)) && !isDelayed && performance.now() - askedMs > SHORTEST_SLEEPING_STATEMENT_MS;
+    if (tap.incompleteCallCount > 0 || !tap.awaitingLinks.every(sleepsInStore)) await this.#tick(1);
+    else await clock.step(mostMs, grainMs).finally(() => this.#signal.throwIfAborted());
+    // What the services have sent is accepted in one turn, and read in the next.
+    for (let turns = 3; turns > 0; turns--) await nextTurn();
+    return clock.leadMs - leadMs;
+  }
+
   #busyThreads(): readonly string[] {
     const all = this.#deployment.instances.flatMap(
       ({ id, machine }) => machine.view?.busyThreads().map((thread) => `${id} ${thread}`) ?? [],
@@ -98,13 +131,19 @@ export class Waiting {
   async until(condition: () => boolean, limitMs = Number.POSITIVE_INFINITY): Promise<boolean> {
     const { tap } = this.#deployment;
     const endMs = performance.now() + limitMs + LONGEST_DELAY_MS;
-    for (let idleMs = 0, lockedTicks = 0; !condition(); ) {
+    const isEndless = limitMs === Number.POSITIVE_INFINITY;
+    for (let idleMs = 0, silentMs = 0, lockedTicks = 0; !condition(); ) {
       if (idleMs >= limitMs || performance.now() > endMs) return false;
       const { activity } = tap.routine;
-      const passedMs = await this.#tick(
-        limitMs === Number.POSITIVE_INFINITY ? 10 * LONGEST_TICK_MS : Math.min(LONGEST_TICK_MS, 1 + idleMs / 4),
-      );
-      if (limitMs === Number.POSITIVE_INFINITY || condition() || tap.routine.activity !== activity || this.isComputing) continue;
+      // Without a request, an endless wait is for the code of an operation, which runs in real time.
+      const maySkip = this.#maySkip(0) && (!isEndless || this.#deployment.instances.some(({ serving }) => serving.size > 0));
+      const passedMs =
+        maySkip && silentMs >= SILENCE_BEFORE_SKIP_MS && tap.awaitingLinks.length === 0
+          ? await this.#skip(Math.min(1000, limitMs - idleMs), LONGEST_TICK_MS)
+          : await this.#tick(isEndless ? SILENCE_BEFORE_SKIP_MS : Math.min(LONGEST_TICK_MS, 1 + idleMs / 4));
+      const isActive = (isEndless && !maySkip) || condition() || tap.routine.activity !== activity || this.isComputing;
+      silentMs = isActive ? 0 : silentMs + passedMs;
+      if (isActive || isEndless) continue;
       const isLocked = tap.awaitingLinks.length > 0 && (await this.#waitsForLocks());
       if (isLocked || tap.awaitingLinks.length === 0) idleMs += passedMs;
       // A poller may wait for a lock too, and a request may for a moment wait for one of a poller.
@@ -148,14 +187,24 @@ export class Waiting {
     await this.sleep(2 * LONGEST_POLL_PAUSE_MS, () => !this.#deployment.tap.hasDuePolls);
   }
 
-  /** Lets the time pass, and then waits for rest. Resolves with true if `isOver` has ended that early. */
-  async sleep(ms: number, isOver?: () => boolean): Promise<boolean> {
-    const endMs = performance.now() + ms - this.quietMs;
+  /** Lets the time pass, and then waits for rest. Resolves with true if `isOver` has ended that early. For `isCoarse`, see `Pace`. */
+  async sleep(ms: number, isOver?: () => boolean, isCoarse = false): Promise<boolean> {
+    const { clock, tap } = this.#deployment;
+    const [startMs, realStartMs, pace] = [clock.nowMs, performance.now(), new Pace(isCoarse)];
     const tickMs = isOver === undefined ? 10 * LONGEST_TICK_MS : LONGEST_TICK_MS / 4;
-    while (performance.now() < endMs) {
+    for (let leftMs = ms - this.quietMs, steppedMs = realStartMs; leftMs > 0; leftMs = startMs + ms - this.quietMs - clock.nowMs) {
       if (isOver?.() === true) await this.rest();
       if (isOver?.() === true) return true;
-      await this.#tick(Math.max(1, Math.min(tickMs, endMs - performance.now())));
+      if (isCoarse && performance.now() - realStartMs > LONGEST_COARSE_WAIT_MS) break;
+      if (this.#maySkip(ms) && leftMs > 2) {
+        const { mostMs, grainMs } = pace.next(tap.control.steps, clock.nowMs - startMs, clock.dateMs);
+        if ((await this.#skip(Math.min(leftMs, mostMs), grainMs)) > 0) steppedMs = performance.now();
+        else if (performance.now() - steppedMs > LONGEST_UNREST_MS && leftMs > this.longestRealMs)
+          clock.obstacle ??= `the services have not all slept at once for ${LONGEST_UNREST_MS / 1000} s`;
+      } else if (leftMs > this.longestRealMs) {
+        this.cutOffCount++;
+        break;
+      } else await this.#tick(Math.max(1, Math.min(tickMs, leftMs)));
     }
     await this.rest();
     return false;

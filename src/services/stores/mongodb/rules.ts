@@ -7,4 +7,5 @@ export const rules: StoreRules = {
   locksEndWithStep: true,
   contentionCodes: ['24', '50', '112', 'WriteConflict', 'LockTimeout', 'MaxTimeMSExpired'],
   serializationCodes: ['112', 'WriteConflict'],
+  conflictOf: () => 'commit',
 };

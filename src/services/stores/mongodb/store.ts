@@ -2,6 +2,7 @@
 
 import { DEFAULT_DATABASE, type ServerStore } from '../store.ts';
 import { MongodbDecoder } from './protocol/decoder.ts';
+import { failMongodbTransaction } from './protocol/failed-transaction.ts';
 import { MONGODB_PORT, REPLICA_SET } from './protocol/in-words.ts';
 import { createFraming } from './protocol/requests.ts';
 import { remedies } from './remedies.ts';
@@ -41,6 +42,7 @@ export const mongodb: ServerStore = {
       `mongodb://${hosts.map((host) => `${host}:${MONGODB_PORT}`).join()}/${database}?${URL_OPTIONS[target]}`,
   },
   createFraming,
+  failTransaction: failMongodbTransaction,
   loadServer: async () => (await import('./server/mongodb-server.ts')).openMongodbServer,
   loadCopier: async () => (await import('./copy/copier.ts')).copier,
 };

@@ -12,6 +12,8 @@ export const rules: StoreRules = {
   hasSlowCounters: true,
   contentionCodes: ['1020', '1205', '1969', '3024', '3572'],
   serializationCodes: ['1020'],
+  // Any write may be the victim of a deadlock.
+  conflictOf: () => 'before',
   whyCommitCannotWait(step, steps) {
     const verbs = verbsOf(sqlOf(step)[0]);
     // One transaction around them would hide writes that other sessions really see.

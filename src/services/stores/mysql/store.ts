@@ -4,6 +4,7 @@ import { isSqlHousekeeping } from '../sql/housekeeping.ts';
 import { anyName, DEFAULT_DATABASE, type SqlStore } from '../store.ts';
 import { delayMysqlCommit } from './protocol/commit-delay.ts';
 import { MysqlDecoder } from './protocol/decoder.ts';
+import { failMysqlTransaction } from './protocol/failed-transaction.ts';
 import { PROTOCOL_VERSION } from './protocol/handshake.ts';
 import { MYSQL_PORT } from './protocol/in-words.ts';
 import { createFraming } from './protocol/requests.ts';
@@ -42,6 +43,7 @@ export const mysql: SqlStore = {
   createWire: () => new MysqlWire(),
   library: 'mysql2/promise',
   sendFiles: sendToMysql,
+  failTransaction: failMysqlTransaction,
   loadServer: async () => (await import('./server/mysql-server.ts')).openMysqlServer,
   loadCopier: async () => (await import('./copy/copier.ts')).copier,
 };

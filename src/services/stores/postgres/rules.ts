@@ -13,6 +13,10 @@ export const rules: StoreRules = {
   versionColumns: ['xmin', 'xmax', 'ctid'],
   contentionCodes: ['40001', '55P03', '57014'],
   serializationCodes: ['40001'],
+  conflictOf({ isSerializable, readsSnapshot, isPlainInsert }) {
+    if (isSerializable) return 'commit';
+    return readsSnapshot && !isPlainInsert ? 'before' : null;
+  },
   whyCommitCannotWait(step) {
     const [sql] = sqlOf(step);
     const verbs = verbsOf(sql);

@@ -3,6 +3,7 @@ import { isSqlHousekeeping } from '../sql/housekeeping.ts';
 import { anyName, type SqlStore } from '../store.ts';
 import { delayPostgresCommit } from './protocol/commit-delay.ts';
 import { PostgresDecoder } from './protocol/decoder.ts';
+import { failPostgresTransaction } from './protocol/failed-transaction.ts';
 import { POSTGRES_PORT } from './protocol/in-words.ts';
 import { createFraming } from './protocol/requests.ts';
 import { PostgresWire } from './protocol/wire.ts';
@@ -39,6 +40,7 @@ export const postgres: SqlStore = {
   createWire: () => new PostgresWire(),
   library: 'pg',
   sendFiles: sendToPostgres,
+  failTransaction: failPostgresTransaction,
   loadServer: async () => (await import('./server/postgres-server.ts')).openPostgresServer,
   loadCopier: async () => (await import('./copy/copier.ts')).copier,
 };

@@ -61,5 +61,5 @@ export function isolationOf(text: string): Pick<Exchange, 'isolation'> {
   const level = ISOLATION.exec(text)?.[1]?.toLowerCase();
   if (level === undefined) return {};
   const scope = /session|default_|tx_isolation/i.test(text) ? 'session' : /\stransaction_isolation/i.test(text) ? 'current' : 'transaction';
-  return { isolation: { readsSnapshot: level !== 'read', scope } };
+  return { isolation: { readsSnapshot: level !== 'read', ...(level === 'serializable' && { isSerializable: true }), scope } };
 }

@@ -92,7 +92,7 @@ export class Instances implements InstanceWatcher {
         const sender = this.#senderAt(id);
         senders.set(call ?? route, sender);
         if (this.#isBehind(route)) this.#production.effects.controls.after(CATCH_UP_US, this.#hold(id, route));
-        const isHeld = this.control.holdsRequest(sender, this.#peerName(id, route), request);
+        const isHeld = this.control.effectOnRequest(sender, this.#peerName(id, route), request) !== null;
         if (isHeld) this.control.addHold(this.#hold(id, route));
       },
     };

@@ -18,7 +18,7 @@ import { inTurn } from '../../run/simulation.ts';
 import type { Finding } from '../finding.ts';
 import { ownOperationsOf, type SearchedProgram } from '../searched-program.ts';
 import { compareInThreads, type Exchange, type ExperimentThreads, relayExperiments } from './parallel.ts';
-import { type Pause, type RunnerSettings, SimulatedRunner } from './simulated-runner.ts';
+import { ABILITIES, type Pause, type RunnerSettings, SimulatedRunner } from './simulated-runner.ts';
 
 export interface ComparisonRequest extends Pick<ComparisonOptions, 'keepGoing' | 'only' | 'quick' | 'strict' | 'reduction'> {
   readonly nodes: number;
@@ -61,7 +61,7 @@ export async function startComparison(simulated: SearchedProgram, request: Compa
   checkOnly(only, program);
   const runner = new SimulatedRunner(program, nodes, base ?? (await inTurn(() => basePlan(nodes))), experiments, request.pause);
   const options: ComparisonOptions = {
-    interruptions: faultsAskedBy(faults),
+    interruptions: faultsAskedBy(faults, ABILITIES),
     keepGoing,
     only,
     strict,

@@ -17,6 +17,9 @@ import { editKey } from './row-editor.ts';
 /** `restore` renews the TTL of an unchanged key when this share of it has run down. Renewing each time would cost what Redis holds. */
 const TTL_RENEWAL_SHARE = 0.1;
 
+/** If the server's clock is this much further ahead than at the previous reading, it has skipped time. */
+const LEAST_SKIP_MS = 20;
+
 /** A name can have an entry in each numbered database. */
 type Keys = Map<string, readonly Entry[]>;
 
@@ -98,8 +101,15 @@ class RedisStore implements Store {
     return [...this.#baseline.values()].reduce((sum, entries) => sum + JSON.stringify(entries).length, 0);
   }
 
+  async #readChangedAndExpired(mostWrites?: number): Promise<Reading> {
+    const reading = await this.#reader.readChanged(this.#expiries.dueAt(Date.now() + this.#clockOffsetMs), mostWrites);
+    const hasSkippedTime = reading.nowMs - (Date.now() + this.#clockOffsetMs) > LEAST_SKIP_MS;
+    const expired = hasSkippedTime && reading.names !== null ? this.#expiries.dueAt(reading.nowMs) : [];
+    return expired.length === 0 ? reading : this.#reader.readChanged([...(reading.names ?? []), ...expired]);
+  }
+
   async takeChanges(mostWrites?: number): Promise<readonly Change[]> {
-    const { nowMs, names, entries } = await this.#reader.readChanged(this.#expiries.dueAt(Date.now() + this.#clockOffsetMs), mostWrites);
+    const { nowMs, names, entries } = await this.#readChangedAndExpired(mostWrites);
     const found = keysOf(entries);
     const candidates = names ?? [...new Set([...this.#current.keys(), ...found.keys()])];
     const changes: Change[] = [];

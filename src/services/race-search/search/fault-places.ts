@@ -1,0 +1,68 @@
+/** The entries of the list for stalls, failing steps and periodic work: each step at which such a fault was tried. */
+import { getOrCreate } from '../../../base/core/index.ts';
+import { hasMissedAim } from '../../experiments/index.ts';
+import { FAULTS } from '../../faults/index.ts';
+import type { ServiceStep } from '../../steps/index.ts';
+import { routeOf } from '../confirmation/requests.ts';
+import type { Trial } from '../effects/effects.ts';
+import { type ComparisonFinding, labelOfExperiment, nameOf, type ReviewItem, withAliases } from '../judge/finding.ts';
+import type { Objection } from '../judge/judge.ts';
+import { OBSTACLES, type Place } from '../report/places.ts';
+import type { Survey } from '../survey/survey.ts';
+
+interface Entry extends Pick<Place, 'kind' | 'operations'> {
+  readonly label: string;
+  readonly signature: string;
+  step: ServiceStep | undefined;
+  readonly objections: Objection[];
+}
+
+export class FaultPlaces {
+  readonly #entries = new Map<string, Entry>();
+
+  note({ experiment, outcome }: Trial, verdict: readonly Objection[]): void {
+    const { schedule, calls } = experiment;
+    const kind = FAULTS.find((fault) => fault.isIn(experiment))?.placeKind;
+    const signature = 'aim' in schedule ? schedule.aim?.signature : schedule.kind === 'overlap' ? schedule.hold.aim.signature : undefined;
+    if (kind === undefined || signature === undefined) return;
+    const [label, operations] = [labelOfExperiment(experiment), calls.slice(0, 1).map(({ operation }) => operation)];
+    const create = (): Entry => ({ kind, operations, label, signature, step: undefined, objections: [] });
+    const entry = getOrCreate(this.#entries, `${kind} ${operations} ${signature}`, create);
+    if (!hasMissedAim(experiment, outcome)) entry.step ??= outcome.hit?.step;
+    entry.objections.push(...verdict);
+  }
+
+  describe(
+    survey: Survey,
+    findings: readonly ComparisonFinding[],
+    review: readonly ReviewItem[],
+    doubts: ReadonlyMap<string, string>,
+  ): Place[] {
+    return Array.from(this.#entries.values(), ({ kind, operations, label, signature, step, objections }): Place => {
+      const names = objections.map(nameOf);
+      const unexcused = objections.flatMap((each) => (each.excuse === undefined ? nameOf(each) : []));
+      const finding = findings.find((each) => withAliases(each).some((name) => unexcused.includes(name)));
+      const item = review.find((each) => withAliases(each).some((name) => names.includes(name)));
+      const isInDoubt = finding?.isUnconfirmed === true || unexcused.some((name) => doubts.has(name));
+      const obstacle =
+        step === undefined
+          ? OBSTACLES['missed-step']
+          : { ...OBSTACLES.unconfirmed, action: `try it alone with \`--only ${unexcused[0]}\`` };
+      const traced = finding?.evidence.outcome?.steps.find((each) => each.signature === signature && each.line);
+      return {
+        kind,
+        operations: operations.length > 0 ? operations : [label],
+        request: operations[0] === undefined ? null : routeOf(survey, operations[0]),
+        statement: step?.statement ?? signature.slice(signature.indexOf(': ') + 2),
+        source: traced?.line ?? step?.line ?? null,
+        following: [],
+        rivals: [],
+        ...(step === undefined || isInDoubt
+          ? { state: 'not-reached', obstacle }
+          : finding === undefined
+            ? { state: 'tried', ...(item && { review: item.name }) }
+            : { state: 'race', finding: finding.name }),
+      };
+    });
+  }
+}

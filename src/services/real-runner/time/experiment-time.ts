@@ -1,0 +1,72 @@
+/**
+ * Skips time within each experiment, and then sets the date back, so that the starting state does not age.
+ *
+ * A process may remember the later date: a scheduler then goes quiet, and a generator of Snowflake ids refuses to work. So the services
+ * are restarted after a long skip. For short skips, the first serial run of each operation is repeated at once. If that shows such a
+ * memory, short waits take real time from then on.
+ */
+import { groupBy } from '../../../base/core/index.ts';
+import type { Experiment, Outcome } from '../../experiments/index.ts';
+import { hasEffect } from '../../steps/index.ts';
+import type { Session } from '../run/session.ts';
+
+/** After a greater lead of the date, the services are restarted. */
+const LONGEST_KEPT_LEAD_MS = 20_000;
+/** If time turns out not to be skippable, a wait for a sweeper is still finished in real time. */
+const LONGEST_REAL_WAIT_MS = 120_000;
+const SECOND_US = 1e6;
+
+/** The statuses and writes of a run. Without operations: the polls that have lasted from its first seconds on. */
+function traitsOf({ answers, steps }: Outcome): readonly string[] {
+  if (answers.length > 0)
+    return [...answers.map(({ status }) => `status ${status}`), ...steps.filter(hasEffect).map((step) => step.signature)];
+  return [...groupBy(steps, ({ node, signature }) => `${node} ${signature}`)].flatMap(([poll, all]) => {
+    const [firstUs = 0, lastUs = 0] = [all[0]?.atUs, all.at(-1)?.atUs];
+    return firstUs < 3.5 * SECOND_US && lastUs - firstUs > SECOND_US ? poll : [];
+  });
+}
+
+export class ExperimentTime {
+  readonly #session: Session;
+  readonly #checkedOperations = new Set<string>();
+  #shortestSkipMs = 0;
+  /** In the latest experiment, a service has taken a step while the date was ahead. */
+  #hasWorkedAhead = false;
+
+  constructor(session: Session) {
+    this.#session = session;
+  }
+
+  /** An experiment whose wait was cut off counts as one whose step never came. */
+  async run(carryOut: () => Promise<Outcome>): Promise<{ readonly outcome: Outcome; readonly needsRestart: boolean }> {
+    const { waiting, deployment, program } = this.#session;
+    const [{ clock, tap }, { cutOffCount }] = [deployment, waiting];
+    waiting.shortestSkipMs = this.#shortestSkipMs;
+    waiting.longestRealMs = LONGEST_REAL_WAIT_MS + 4 * (program.settleMs ?? 0);
+    this.#hasWorkedAhead = false;
+    tap.onStep = (step) => {
+      this.#hasWorkedAhead ||= clock.dateLeadMs > 0 && (hasEffect(step) || tap.routine.isLearning);
+    };
+    try {
+      const outcome = await carryOut();
+      const needsRestart = clock.dateLeadMs > LONGEST_KEPT_LEAD_MS || (this.#shortestSkipMs > 0 && clock.dateLeadMs > 0);
+      return { outcome: waiting.cutOffCount > cutOffCount ? { ...outcome, hit: null } : outcome, needsRestart };
+    } finally {
+      waiting.shortestSkipMs = waiting.longestRealMs = Number.POSITIVE_INFINITY;
+      if (clock.dateLeadMs > 0) await clock.setDateBack();
+    }
+  }
+
+  /** Call after `run`. `repeat` runs the experiment again, if asked on new processes, where a rare timer is unlikely to come again. */
+  async checkDate({ calls, schedule, patch }: Experiment, first: Outcome, repeat: (restarts: boolean) => Promise<Outcome>): Promise<void> {
+    const operation = calls[0]?.operation ?? '';
+    const isPlain = schedule.kind === 'serial' && calls.length <= 1 && patch === undefined && first.durationMs < LONGEST_KEPT_LEAD_MS;
+    if (!isPlain || !this.#hasWorkedAhead || this.#shortestSkipMs > 0 || this.#checkedOperations.has(operation)) return;
+    this.#checkedOperations.add(operation);
+    const again = new Set(traitsOf(await repeat(false)));
+    const lost = traitsOf(first).filter((trait) => !again.has(trait));
+    if (lost.length === 0) return;
+    this.#shortestSkipMs = LONGEST_KEPT_LEAD_MS;
+    if (!traitsOf(await repeat(true)).some((trait) => lost.includes(trait))) this.#shortestSkipMs = 0;
+  }
+}

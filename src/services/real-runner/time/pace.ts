@@ -1,0 +1,49 @@
+/**
+ * The size of the steps within one wait. A timer that is longer than the grain fires on time. Shorter timers, such as polls, fire once
+ * in each step, so an hour does not cost 3,600 polls. The grain grows with the wait, but stays far below the period of any heartbeat.
+ */
+import { hasEffect, type ServiceStep } from '../../steps/index.ts';
+
+const MINUTE_MS = 60_000;
+/** From one second on, the steps end on the grid of their grain, where schedulers look for their minute. */
+const GRAINS_MS = [20, 50, 100, 200, 500, 1000, 2000, 5000, 10_000, 20_000, 30_000, MINUTE_MS, 5 * MINUTE_MS];
+const GRID_OFFSET_MS = 100;
+/** Writes that follow each other faster come from a loop. */
+const SHORTEST_HEARTBEAT_MS = 200;
+const STEPS_PER_HEARTBEAT = 3;
+/** A heartbeat has stopped after this many periods of silence. */
+const SILENT_PERIODS = 5;
+
+export class Pace {
+  readonly #isCoarse: boolean;
+  /** By instance and statement. The times count from the start of the wait. */
+  readonly #writes = new Map<string, { readonly atMs: number; readonly periodMs: number }>();
+  #seenCount: number | undefined;
+
+  /** A coarse wait ignores heartbeats, so leases may expire in it. */
+  constructor(isCoarse: boolean) {
+    this.#isCoarse = isCoarse;
+  }
+
+  #shortestHeartbeatMs(steps: readonly ServiceStep[], elapsedMs: number): number {
+    for (const { node, signature } of steps.slice(this.#seenCount ?? steps.length).filter(hasEffect)) {
+      const { atMs = Number.NEGATIVE_INFINITY, periodMs = Number.POSITIVE_INFINITY } = this.#writes.get(`${node} ${signature}`) ?? {};
+      const pauseMs = elapsedMs - atMs;
+      this.#writes.set(`${node} ${signature}`, {
+        atMs: elapsedMs,
+        periodMs: pauseMs < SHORTEST_HEARTBEAT_MS ? periodMs : Math.min(periodMs, pauseMs),
+      });
+    }
+    this.#seenCount = steps.length;
+    const beating = [...this.#writes.values()].filter(({ atMs, periodMs }) => elapsedMs - atMs < SILENT_PERIODS * periodMs);
+    return Math.min(...beating.map(({ periodMs }) => periodMs));
+  }
+
+  /** `steps` are all of the experiment so far, and `dateMs` is the services' date. */
+  next(steps: readonly ServiceStep[], elapsedMs: number, dateMs: number): { readonly mostMs: number; readonly grainMs: number } {
+    const fineMs = Math.min(MINUTE_MS, Math.max(elapsedMs / 50, (elapsedMs - MINUTE_MS) / 4));
+    const wantedMs = this.#isCoarse ? elapsedMs / 2 : Math.min(fineMs, this.#shortestHeartbeatMs(steps, elapsedMs) / STEPS_PER_HEARTBEAT);
+    const grainMs = GRAINS_MS.findLast((ms) => ms <= wantedMs) ?? (GRAINS_MS[0] as number);
+    return { grainMs, mostMs: grainMs < 1000 ? MINUTE_MS : grainMs - ((dateMs - GRID_OFFSET_MS + 1) % grainMs) + 1 };
+  }
+}

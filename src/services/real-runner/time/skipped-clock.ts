@@ -1,0 +1,127 @@
+/** The clock of a session's services and servers, which can be moved ahead. Its supervisor and the protocol are in native/skip-time.c. */
+import { type ChildProcessWithoutNullStreams, spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { createInterface } from 'node:readline';
+import { LightconeError } from '../../../base/core/index.ts';
+import { buildSupervisor } from '../../../base/node/native-code.ts';
+
+const LONGEST_SELF_TEST_MS = 20_000;
+const HOUR_MS = 3_600_000;
+
+/** Resolves with null if the process succeeds, and otherwise with its complaint. */
+async function complaintOf(child: ChildProcessWithoutNullStreams): Promise<string | null> {
+  let text = '';
+  child.stderr.on('data', (data: Buffer) => {
+    text += data;
+  });
+  const [code, signal] = await once(child, 'close').catch((error: Error) => [error.message]);
+  return code === 0 ? null : text.trim().replace(/^skip-time: /, '') || `its supervisor has ended with ${code ?? signal}`;
+}
+
+export class SkippedClock {
+  /** Why time cannot be skipped, as a clause. Null if it can. */
+  obstacle: string | null = 'it was not asked for';
+  /** How far the services' monotonic clock and date are ahead of Lightcone's. */
+  leadMs = 0;
+  dateLeadMs = 0;
+  /** Gets the length of each step. */
+  onStep = (_ms: number): void => undefined;
+  #supervisor: { readonly child: ChildProcessWithoutNullStreams; readonly ended: Promise<unknown> } | null = null;
+  #answers: AsyncIterator<string> | undefined;
+  #latestOrder = Promise.resolve();
+
+  /** Monotonic. Different sessions agree on it up to their leads. */
+  get nowMs(): number {
+    return performance.timeOrigin + performance.now() + this.leadMs;
+  }
+
+  get dateMs(): number {
+    return Date.now() + this.dateLeadMs;
+  }
+
+  /** Starts the supervisor and tests it. If that fails, `obstacle` says why. `fail` gets the error if the supervisor ends later. */
+  async open(fail: (error: LightconeError) => void): Promise<void> {
+    let program: string;
+    try {
+      program = buildSupervisor();
+    } catch (error) {
+      this.obstacle = (error as Error).message;
+      return;
+    }
+    // In a session of its own, so that it still serves the servers while they shut down after Ctrl-C.
+    const child = spawn(program, [], { cwd: '/', env: {}, detached: true });
+    const ended = complaintOf(child);
+    const supervisor = { child, ended };
+    child.stdin.on('error', () => undefined);
+    [this.#supervisor, this.obstacle] = [supervisor, null];
+    this.#answers = createInterface(child.stdout)[Symbol.asyncIterator]();
+    const problem = await Promise.race([ended, this.#runSelfTest(program).catch(() => ended)]);
+    if (problem !== null) await this.close();
+    this.obstacle = problem;
+    void ended.then((complaint) => {
+      const message = `time could no longer be skipped (${complaint}), so the services were ended: run again, or add --no-skip-time`;
+      if (this.#supervisor === supervisor) fail(new LightconeError('LC_ENVIRONMENT', message));
+    });
+  }
+
+  async #runSelfTest(program: string): Promise<string | null> {
+    // Its answer shows that the supervisor is ready.
+    await this.setDateBack();
+    const test = spawn(program, [...this.prefixFor('service').slice(1), program, 'test'], { cwd: '/', env: {} });
+    const [ended, endMs] = [complaintOf(test), performance.now() + LONGEST_SELF_TEST_MS];
+    while (test.exitCode === null && test.signalCode === null && this.obstacle === null && performance.now() < endMs)
+      await this.step(HOUR_MS, 0);
+    const hasTimedOut = test.kill('SIGKILL');
+    await this.setDateBack();
+    return this.obstacle ?? (hasTimedOut ? 'its self-test has timed out' : await ended);
+  }
+
+  /** The words that put a command on this clock. Empty if there is no supervisor. */
+  prefixFor(role: 'service' | 'server'): readonly string[] {
+    const { child } = this.#supervisor ?? {};
+    return child === undefined ? [] : [child.spawnfile, String(child.pid), role];
+  }
+
+  #order(line: string): Promise<void> {
+    this.#latestOrder = this.#latestOrder.then(async () => {
+      this.#supervisor?.child.stdin.write(`${line}\n`);
+      const answer = await this.#answers?.next();
+      if (answer?.done !== false) throw new Error('the supervisor of the clock has ended');
+      const [leadMs, dateLeadMs, ...obstacle] = answer.value.trim().split(' ');
+      const stepMs = Number(leadMs) - this.leadMs;
+      [this.leadMs, this.dateLeadMs] = [Number(leadMs), Number(dateLeadMs)];
+      if (obstacle.length > 0) this.obstacle ??= obstacle.join(' ');
+      if (stepMs > 0) this.onStep(stepMs);
+    });
+    return this.#latestOrder;
+  }
+
+  /**
+   * Moves to the next deadline, by at most `mostMs`, unless a thread has run since the previous step. Waits shorter than `grainMs` may
+   * end that much too late. Resolves when the threads sleep again, or after a moment.
+   */
+  step(mostMs: number, grainMs: number): Promise<void> {
+    return this.#order(`step ${mostMs.toFixed(3)} ${grainMs.toFixed(3)}`);
+  }
+
+  /** The monotonic clock keeps its lead. */
+  async setDateBack(): Promise<void> {
+    if (this.#supervisor !== null) await this.#order('back');
+  }
+
+  /** Resolves when the supervisor has ended, which waits for its processes. */
+  async close(): Promise<void> {
+    const supervisor = this.#supervisor;
+    this.#supervisor = null;
+    supervisor?.child.stdin.end();
+    await supervisor?.ended;
+  }
+}
+
+/** Null if this machine can skip time, and otherwise the reason. */
+export async function whyNoSkipping(): Promise<string | null> {
+  const clock = new SkippedClock();
+  await clock.open(() => undefined);
+  await clock.close();
+  return clock.obstacle;
+}

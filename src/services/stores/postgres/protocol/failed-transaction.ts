@@ -1,0 +1,11 @@
+/** The server raises the error itself, which aborts the transaction. A COMMIT that fails also ends its transaction. */
+import type { FailTransaction } from '../../shared/failed-transaction.ts';
+import { query, typeOf } from './messages.ts';
+
+const RAISE = "DO $$BEGIN RAISE serialization_failure USING MESSAGE = 'could not serialize access due to concurrent update'; END$$";
+const isReady = (message: Buffer): boolean => typeOf(message) === 'Z';
+
+export const failPostgresTransaction: FailTransaction = async (_, isCommit, { exchange }) => {
+  const answer = await exchange([query(RAISE)], isReady);
+  return isCommit ? answer.with(-1, (await exchange([query('ROLLBACK')], isReady)).at(-1) as Buffer) : answer;
+};
