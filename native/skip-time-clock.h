@@ -118,19 +118,24 @@ static struct step {
 } *steps;
 static int step_count;
 
+static void announce_lead(void) {
+  dprintf(1, "lead %.3f %.3f\n", (double)lead.monotonic / MS, (double)lead.date / MS);
+  EACH_PROCESS(t) publish_lead(t);
+}
+
 static void move_clock(int64_t distance) {
   lead.monotonic += distance;
   lead.date += distance;
   steps = realloc(steps, (step_count + 1) * sizeof *steps);
   if (!steps) err(1, "realloc");
   steps[step_count++] = (struct step){real_time_on(CLOCK_REALTIME), lead.date};
-  EACH_PROCESS(t) publish_lead(t);
+  announce_lead();
 }
 
 static void set_date_back(void) {
   lead.date = 0;
   step_count = 0;
-  EACH_PROCESS(t) publish_lead(t);
+  announce_lead();
 }
 
 /* Adds the lead that the date had when the kernel stamped the file. A time in the future was set by a process, and has its lead. */
@@ -145,7 +150,7 @@ static void shift_file_time(const struct thread *t, uint64_t address) {
   write_memory(t, address, &stamp, sizeof stamp);
 }
 
-/* Called at the end of a system call. Gunicorn, for example, kills a worker whose heartbeat file looks old. */
+/* Called at the end of a system call. The master process of Gunicorn kills a worker whose heartbeat file looks old. */
 static void shift_file_times(const struct thread *t, const struct user_regs_struct *r) {
   int is_extended = r->orig_rax == SYS_statx, is_plain = r->orig_rax == SYS_stat || r->orig_rax == SYS_lstat || r->orig_rax == SYS_fstat;
   uint64_t result = is_extended ? r->r8 : r->orig_rax == SYS_newfstatat ? r->rdx : is_plain ? r->rsi : 0;

@@ -21,7 +21,7 @@ static struct thread {
   /* Only in the first thread of a process: */
   int has_children, memory_file;
   uint64_t vdso;
-  int64_t alarm, alarm_interval;
+  int64_t alarm, alarm_length, alarm_interval;
 } *threads;
 static int thread_count;
 

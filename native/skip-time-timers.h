@@ -29,13 +29,15 @@ static void emulate_alarm(const struct thread *t, struct user_regs_struct *r) {
   struct itimerval earlier = {timeval_of(process->alarm_interval), timeval_of(left)};
   if (!is_alarm) write_memory(t, only_reads ? r->rsi : r->rdx, &earlier, sizeof earlier);
   if (!only_reads) {
-    process->alarm = nanoseconds_in(wanted.it_value) > 0 ? time + nanoseconds_in(wanted.it_value) : NEVER;
+    process->alarm_length = nanoseconds_in(wanted.it_value);
+    process->alarm = process->alarm_length > 0 ? time + process->alarm_length : NEVER;
     process->alarm_interval = nanoseconds_in(wanted.it_interval);
   }
   answer_call(t, r, is_alarm ? (left + SECOND - 1) / SECOND : 0);
 }
 
 static void ring_alarm(struct thread *process) {
+  process->alarm_length = process->alarm_interval;
   process->alarm = process->alarm_interval > 0 ? now() + process->alarm_interval : NEVER;
   kill(process->id, SIGALRM);
 }

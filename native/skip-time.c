@@ -10,7 +10,8 @@
  * 3. The order "step MOST_MS GRAIN_MS" moves the clock to the next deadline, but only if no thread has run since the previous answer.
  *    So the caller has seen all that the threads have sent. Waits that are shorter than the grain may end late by that grain.
  * 4. The order "back" sets the date back to the real date. The monotonic clocks keep their lead.
- * 5. Each order is answered with "MONOTONIC_LEAD_MS DATE_LEAD_MS OBSTACLE", a step only when the threads sleep again or after a moment.
+ * 5. Each change of the clock is announced as "lead MONOTONIC_MS DATE_MS", before any thread sees it.
+ * 6. Each order is answered with "done OBSTACLE", a step only when the threads sleep again or after a moment.
  *
  * When its input closes, the supervisor serves the processes until they have ended. If it ends first, the kernel kills them.
  */
@@ -63,7 +64,7 @@
 #define SERVER_GRAIN SECOND
 #define LONGEST_UNREST (50 * MS)
 #define LONGEST_SHUTDOWN (30 * SECOND)
-/* From this lead of the date on, the services stop at each system call, so that file times can be shifted. */
+/* From this lead of the date on, a service's master processes stop at each system call, so that their file times can be shifted. */
 #define LEAST_FILE_LEAD (2 * SECOND)
 
 static int signals;
@@ -108,7 +109,7 @@ static void handle_stop(pid_t id, int status) {
     else if (event == PTRACE_EVENT_SECCOMP) note_timer(t, &registers);
     else if (event == PTRACE_EVENT_STOP) end_wait(t, &registers);
   }
-  int sees_all_calls = t->reads_with_timeout || t->is_interrupted || (!t->is_of_server && lead.date >= LEAST_FILE_LEAD);
+  int sees_all_calls = t->reads_with_timeout || t->is_interrupted || (!t->is_of_server && t->has_children && lead.date >= LEAST_FILE_LEAD);
   ptrace(t->is_stopped ? PTRACE_LISTEN : sees_all_calls ? PTRACE_SYSCALL : PTRACE_CONT, id, 0, event || is_system_call ? 0 : signal);
 }
 
@@ -141,8 +142,8 @@ static int64_t end_due_waits(int64_t limit) {
   return limit;
 }
 
-/* Serves the threads once, after waiting for at most `limit`. Returns whether `input` is readable. */
-static int serve(int input, int64_t limit) {
+/* Serves the threads once, after waiting for at most `limit`. */
+static enum { NOTHING, STOPS, INPUT } serve(int input, int64_t limit) {
   struct pollfd files[] = {{signals, POLLIN, 0}, {input, POLLIN, 0}};
   struct timespec timeout = timespec_of(end_due_waits(limit));
   ppoll(files, 2, &timeout, NULL);
@@ -155,30 +156,33 @@ static int serve(int input, int64_t limit) {
     if (id <= 0) break;
     handle_stop(id, status);
   }
-  return files[1].revents != 0;
+  return files[1].revents ? INPUT : files[0].revents ? STOPS : NOTHING;
 }
 
 /* Returns the result of `measure_rest`. */
 static int64_t await_rest(void) {
   int64_t start = now(), rest = -1;
-  while (rest < 0 && now() < start + LONGEST_UNREST) {
-    serve(-1, MS / 20 + (now() - start) / 8);
-    rest = measure_rest();
-  }
+  while (rest < 0 && now() < start + LONGEST_UNREST)
+    if (serve(-1, MS / 20 + (now() - start) / 8) == NOTHING) rest = measure_rest();
   return rest;
+}
+
+/* Returns the earlier of `next` and the moment at which a wait of that length has to end. */
+static int64_t earlier_end(int64_t next, int64_t deadline, int64_t length, int64_t grain, int64_t time) {
+  int64_t end = length <= grain && deadline < time + grain ? time + grain : deadline;
+  return end < next ? end : next;
 }
 
 static int64_t find_next_deadline(int64_t most, int64_t grain) {
   int64_t time = now(), next = time + most;
   read_timer_files();
-  EACH_TIMER_FILE(f) if (f->deadline < next) next = f->deadline > time + grain || f->deadline == NEVER ? f->deadline : time + grain;
+  EACH_TIMER_FILE(f) next = earlier_end(next, f->deadline, f->deadline - time, grain, time);
   EACH_THREAD(t) {
     int64_t own_grain = t->is_of_server && grain < SERVER_GRAIN ? SERVER_GRAIN : grain;
-    int64_t deadline = t->length <= own_grain && t->deadline < time + own_grain ? time + own_grain : t->deadline;
-    if (deadline < next) next = deadline;
-    if (t->alarm < next && (t->alarm_interval == 0 || t->alarm_interval > grain)) next = t->alarm;
+    next = earlier_end(next, t->deadline, t->length, own_grain, time);
+    next = earlier_end(next, t->alarm, t->alarm_length, own_grain, time);
   }
-  return next < time + most ? next : time + most;
+  return next;
 }
 
 static void step(int64_t most, int64_t grain) {
@@ -204,7 +208,7 @@ static int obey(void) {
     if (!obstacle[0] && rest_at_answer >= 0 && measure_rest() == rest_at_answer) step(most_ms * MS, grain_ms * MS);
     rest_at_answer = await_rest();
   } else set_date_back();
-  dprintf(1, "%.3f %.3f %s\n", (double)lead.monotonic / MS, (double)lead.date / MS, obstacle);
+  dprintf(1, "done %s\n", obstacle);
   return 1;
 }
 
@@ -220,7 +224,7 @@ static int supervise(void) {
   sigprocmask(SIG_BLOCK, &set, NULL);
   signal(SIGPIPE, SIG_IGN);
   signals = signalfd(-1, &set, SFD_NONBLOCK);
-  while (!serve(0, 60 * SECOND) || obey()) continue;
+  while (serve(0, 60 * SECOND) != INPUT || obey()) continue;
   for (int64_t end = now() + LONGEST_SHUTDOWN; thread_count > 0 && now() < end;) serve(-1, SECOND);
   return 0;
 }

@@ -3,6 +3,7 @@
 import {
   Group,
   type OperationCall,
+  type Outcome,
   type RetrySchedule,
   SKIPPED_TIME_ABILITIES,
   type Stage,
@@ -61,6 +62,12 @@ export function retryOrders({ experiment, outcome }: Trial<RetrySchedule>): read
   return [isSingle ? [{ id }] : losing('request'), losing('answer')];
 }
 
+/** The values of a step that was hit before its answer are known only later. */
+function withWholeText(hit: NonNullable<Outcome['hit']>, steps: readonly ServiceStep[]): Outcome['hit'] {
+  const { text } = steps.find(({ node, idleSignature }) => node === hit.step.node && idleSignature === hit.step.idleSignature) ?? hit.step;
+  return { ...hit, step: { ...hit.step, text } };
+}
+
 export const interruption = (fault: Interruption): CallFault<RetrySchedule> => ({
   ...fault,
   effect: 'interrupts',
@@ -90,6 +97,7 @@ export const interruption = (fault: Interruption): CallFault<RetrySchedule> => (
         await group.untilAtRest(call.id);
       });
       if (group.hit === null) return;
+      if (aim.isBefore === true) group.hit = withWholeText(group.hit, stage.control.steps);
       await stage.sleep(waitMs);
       await stage.recover();
       if (stage.callerOf(call.id).answer?.ok === false) stage.begin(call, 0);

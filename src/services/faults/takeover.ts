@@ -44,7 +44,7 @@ export function isFenced({ stall, hit, steps }: Outcome): boolean {
 export function describeTakeover(trial: Trial): string | null {
   const { stall, hit, heldMs } = trial.outcome;
   const [seconds, text] = [Math.round(heldMs / 1000), hit?.step.text];
-  if (stall === 'gave-up') return withRetry(trial, `The service stops waiting for ${text} after ${seconds} s.`);
+  if (stall === 'gave-up') return withRetry(trial, `The answer to ${text} is so late that the service stops waiting.`);
   const ending = wasSentAgain(trial.outcome) ? ', and is sent again in the meantime' : '';
   return stall === undefined ? null : `${text} takes ${seconds} s${ending}.`;
 }

@@ -3,7 +3,7 @@
 import { intersects, nameOfFact } from '../../dependencies/index.ts';
 import { type Ability, type Answer, type Experiment, hasLead, type Outcome, type Timing, type Work } from '../../experiments/index.ts';
 import { type FaultFailure, faultOf, type Oracle, overlapFaultOf } from '../../faults/index.ts';
-import type { ServiceStep } from '../../steps/index.ts';
+import { hasEffect, peerOf, type ServiceStep } from '../../steps/index.ts';
 import { rulesOf } from '../../stores/index.ts';
 import { type Difference, isEmpty, keeping, type Line } from '../effects/difference.ts';
 import { answerOf, type Effects, operationOf, type Terms, type Trial } from '../effects/effects.ts';
@@ -140,17 +140,26 @@ export class Judge {
 
   /** Null if a serial run explains the experiment, with the allowed excuses. */
   *judge(): Work<Objection | null> {
-    const { experiment, outcome } = this.#trial;
+    const { outcome } = this.#trial;
     const objection = yield* this.#judgeOnce();
     if (objection === null || outcome.stall === undefined) return objection;
-    // Rare timers come during a stall, as often as their phase happens to allow.
-    const settleMs = 2 ** Math.ceil(Math.log2(Math.max(outcome.heldMs, this.#knowledge.timing.recoveryMs)));
-    const idle = yield* this.#run({ ...serialRun(experiment, []), settleMs, probes: [] });
-    this.#idleEffects = new Set(this.#knowledge.effects.factsOf(idle).map(kindOfEffect));
-    this.#candidates.length = 0;
-    const left = this.#idleEffects.size === 0 ? objection : yield* this.#judgeOnce();
+    const left = (yield* this.#learnIdleEffects(objection)) ? yield* this.#judgeOnce() : objection;
     const isAtStatement = outcome.hit?.step.kind !== 'call' && outcome.hit?.step.isBackground === false;
     return left !== null && isAtStatement && this.#excuses.allows('stalled-statement') ? null : left;
+  }
+
+  /** Rare timers come during a stall, as often as their phase happens to allow. Returns whether they may have had any effects. */
+  *#learnIdleEffects(objection: Objection): Work<boolean> {
+    const [{ experiment, outcome }, { effects, timing }] = [this.#trial, this.#knowledge];
+    const [solo] = yield* this.#solos();
+    const isUsual = (step: ServiceStep): boolean => solo?.outcome.steps.some(({ signature }) => signature === step.signature) === true;
+    const isOfExpiry = objection.kind === 'effects' && objection.difference.extra.some(({ fact }) => fact.kind === 'deleted');
+    if (objection.kind !== 'effects' || (outcome.steps.filter(hasEffect).every(isUsual) && !isOfExpiry)) return false;
+    const settleMs = 2 ** Math.ceil(Math.log2(Math.max(outcome.heldMs, timing.recoveryMs)));
+    const idle = yield* this.#run({ ...serialRun(experiment, []), settleMs, probes: [] });
+    this.#idleEffects = new Set(effects.factsOf(idle).map(kindOfEffect));
+    this.#candidates.length = 0;
+    return true;
   }
 
   *#judgeOnce(): Work<Objection | null> {
@@ -311,7 +320,9 @@ export class Judge {
   }
 
   *#expectNoDuplicates(order: Trial, data: readonly string[]): Work<Objection | null> {
-    const compare = (): Difference => keeping(this.#compare(order).difference, ({ fact }) => intersects([nameOfFact(fact)], data));
+    const isOfData = ({ fact }: Line): boolean =>
+      fact.kind === 'called' ? data.map(peerOf).includes(fact.place.replace(/:\d+$/, '')) : intersects([nameOfFact(fact)], data);
+    const compare = (): Difference => keeping(this.#compare(order).difference, isOfData);
     const { extra, missing } = compare();
     // Generated values may hide that two rows are copies.
     if (extra.length > missing.length && repeatedLinesOf(compare()).length === 0) yield* this.#learnNoise(order);

@@ -2,6 +2,7 @@
 import { type ChildProcessWithoutNullStreams, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { createInterface } from 'node:readline';
+import { setImmediate as nextTurn } from 'node:timers/promises';
 import { LightconeError } from '../../../base/core/index.ts';
 import { buildSupervisor } from '../../../base/node/native-code.ts';
 
@@ -27,7 +28,7 @@ export class SkippedClock {
   /** Gets the length of each step. */
   onStep = (_ms: number): void => undefined;
   #supervisor: { readonly child: ChildProcessWithoutNullStreams; readonly ended: Promise<unknown> } | null = null;
-  #answers: AsyncIterator<string> | undefined;
+  #onDone = (): void => undefined;
   #latestOrder = Promise.resolve();
 
   /** Monotonic. Different sessions agree on it up to their leads. */
@@ -54,8 +55,9 @@ export class SkippedClock {
     const supervisor = { child, ended };
     child.stdin.on('error', () => undefined);
     [this.#supervisor, this.obstacle] = [supervisor, null];
-    this.#answers = createInterface(child.stdout)[Symbol.asyncIterator]();
-    const problem = await Promise.race([ended, this.#runSelfTest(program).catch(() => ended)]);
+    createInterface(child.stdout).on('line', (line) => this.#read(line));
+    child.stdout.once('close', () => this.#onDone());
+    const problem = await Promise.race([ended, this.#runSelfTest(program, ended)]);
     if (problem !== null) await this.close();
     this.obstacle = problem;
     void ended.then((complaint) => {
@@ -64,13 +66,14 @@ export class SkippedClock {
     });
   }
 
-  async #runSelfTest(program: string): Promise<string | null> {
+  async #runSelfTest(program: string, supervisorEnded: Promise<string | null>): Promise<string | null> {
     // Its answer shows that the supervisor is ready.
     await this.setDateBack();
+    if (this.#supervisor?.child.stdout.closed !== false) return supervisorEnded;
     const test = spawn(program, [...this.prefixFor('service').slice(1), program, 'test'], { cwd: '/', env: {} });
     const [ended, endMs] = [complaintOf(test), performance.now() + LONGEST_SELF_TEST_MS];
     while (test.exitCode === null && test.signalCode === null && this.obstacle === null && performance.now() < endMs)
-      await this.step(HOUR_MS, 0);
+      await this.step(HOUR_MS, 0).then(() => nextTurn());
     const hasTimedOut = test.kill('SIGKILL');
     await this.setDateBack();
     return this.obstacle ?? (hasTimedOut ? 'its self-test has timed out' : await ended);
@@ -82,16 +85,28 @@ export class SkippedClock {
     return child === undefined ? [] : [child.spawnfile, String(child.pid), role];
   }
 
+  #read(line: string): void {
+    const [kind, ...words] = line.trim().split(' ');
+    if (kind === 'lead') {
+      const [leadMs = 0, dateLeadMs = 0] = words.map(Number);
+      const stepMs = leadMs - this.leadMs;
+      [this.leadMs, this.dateLeadMs] = [leadMs, dateLeadMs];
+      this.onStep(stepMs);
+      return;
+    }
+    if (words.length > 0) this.obstacle ??= words.join(' ');
+    this.#onDone();
+  }
+
+  /** Resolves with the answer, or when the supervisor has ended. */
   #order(line: string): Promise<void> {
-    this.#latestOrder = this.#latestOrder.then(async () => {
-      this.#supervisor?.child.stdin.write(`${line}\n`);
-      const answer = await this.#answers?.next();
-      if (answer?.done !== false) throw new Error('the supervisor of the clock has ended');
-      const [leadMs, dateLeadMs, ...obstacle] = answer.value.trim().split(' ');
-      const stepMs = Number(leadMs) - this.leadMs;
-      [this.leadMs, this.dateLeadMs] = [Number(leadMs), Number(dateLeadMs)];
-      if (obstacle.length > 0) this.obstacle ??= obstacle.join(' ');
-      if (stepMs > 0) this.onStep(stepMs);
+    this.#latestOrder = this.#latestOrder.then(() => {
+      const { child } = this.#supervisor ?? {};
+      if (child === undefined || child.stdout.closed) return;
+      child.stdin.write(`${line}\n`);
+      return new Promise<void>((resolve) => {
+        this.#onDone = resolve;
+      });
     });
     return this.#latestOrder;
   }
@@ -105,8 +120,8 @@ export class SkippedClock {
   }
 
   /** The monotonic clock keeps its lead. */
-  async setDateBack(): Promise<void> {
-    if (this.#supervisor !== null) await this.#order('back');
+  setDateBack(): Promise<void> {
+    return this.#order('back');
   }
 
   /** Resolves when the supervisor has ended, which waits for its processes. */
