@@ -234,6 +234,37 @@ const ABILITIES: { readonly [ability in Ability]: Tests } = {
       expect(msBetween(outcome.steps[0], outcome.steps[1])).toBeGreaterThanOrEqual(stallMs);
     },
   },
+  fail: {
+    async 'the connection is cut before the commit, so only the second attempt takes effect'(runner) {
+      const aim = await aimAt(runner, 'incrementInTransaction', 'UPDATE');
+      const outcome = await run(runner, ['incrementInTransaction'], { kind: 'retry', aim, fault: 'lost-commit', waitMs: 0 });
+      expect(outcome).toMatchObject({ answers: [{ status: 500 }, { ok: true, body: 0 }], changes: [{ after: { n: 1 } }] });
+    },
+    async 'an outside call gets status 503, and does not reach its host'(runner) {
+      const aim = { ...(await aimAt(runner, 'charge', 'POST')), isBefore: true };
+      const outcome = await run(runner, ['charge'], { kind: 'retry', aim, fault: 'outage', waitMs: 0 });
+      expect(outcome).toMatchObject({ answers: [{ body: 503 }], outsideCalls: [] });
+    },
+  },
+  timeout: {
+    async 'an outside call takes effect, and is held until the service gives up'(runner) {
+      const outcome = await run(runner, ['charge'], {
+        kind: 'retry',
+        aim: await aimAt(runner, 'charge', 'POST'),
+        fault: 'timeout',
+        waitMs: 0,
+      });
+      expect(outcome).toMatchObject({ stall: 'gave-up', answers: [{ body: 'TimeoutError' }], outsideCalls: [{ path: '/charges' }] });
+    },
+  },
+  periodic: {
+    async 'time passes without any call, and the date is right again afterwards'(runner) {
+      const outcome = await run(runner, [], { kind: 'periodic', travelMs: 2 * REMINDER_MS }, { prefix: [callOf('remind', PROBE_ID)] });
+      expect(outcome.changes).toMatchObject([{ after: { entry: 'reminder' } }]);
+      const { answers } = await run(runner, ['readDates'], inTurn(1));
+      expect(Math.max(...((answers[0] as Outcome['answers'][number]).body as number[])) - Date.now()).toBeLessThanOrEqual(0);
+    },
+  },
   lag: {
     async 'a replica misses a write under lag, and has the write without lag'(runner) {
       const aim = await aimAt(runner, 'readReplica', 'INSERT');

@@ -50,7 +50,7 @@ const routes = {
   increment: () => increment(),
   incrementInMutex: () => (mutex = mutex.then(() => increment())),
   async incrementInTransaction() {
-    const client = await primary.connect();
+    const client = (await primary.connect()).on('error', () => {});
     await client.query('BEGIN');
     const n = await increment(client, ' FOR UPDATE');
     await client.query('COMMIT');
@@ -82,6 +82,9 @@ const routes = {
     await new Promise((resolve) => setTimeout(resolve, 200));
     return readLog(replica);
   },
+  charge: () =>
+    fetch('http://bank.example/charges', { method: 'POST', signal: AbortSignal.timeout(100_000) }).then(({ status }) => status, ({ name }) => name),
+  readDates: async () => [Date.now(), ...(await select('SELECT 1000 * extract(epoch FROM now())::float'))],
   remind: () => void setTimeout(() => append('reminder'), ${REMINDER_MS}),
 };
 
@@ -117,6 +120,8 @@ const operations = {
   updateRows: post('updateRows'),
   readReplica: post('readReplica'),
   remind: post('remind'),
+  charge: post('charge'),
+  readDates: post('readDates'),
 };
 
 export type Operation = keyof typeof operations;
@@ -126,6 +131,7 @@ export const definition = {
   nodes: 2,
   databases: ['postgres'],
   setup: './schema.sql',
+  hosts: { 'http://bank.example': () => Response.json({}) },
   operations,
   atLeastOnce: ['appendThree', 'increment'],
 };

@@ -12,9 +12,10 @@ import {
   type Work,
 } from '../experiments/index.ts';
 import type { ServiceStep } from '../steps/index.ts';
-import type { CallFault, FaultSearch, Oracle, Trial } from './fault.ts';
+import type { CallFault, FaultSearch, Oracle, OverlapSearch, Trial } from './fault.ts';
 import { kill } from './kill.ts';
 import { lag } from './lag.ts';
+import { periodic } from './periodic.ts';
 import { redelivery } from './redelivery.ts';
 import { reset } from './reset.ts';
 import { stall } from './stall.ts';
@@ -32,7 +33,7 @@ const writeOf = (text: string, more: Partial<ServiceStep> = {}) => stepOf(text, 
 
 const PATH = [
   stepOf('SELECT'),
-  writeOf('INSERT', { isInTransaction: true }),
+  writeOf('INSERT', { isInTransaction: true, isSerializable: true }),
   writeOf('COMMIT', { kind: 'commit' }),
   writeOf('UPDATE in SQLite', { peer: 'sqlite' }),
   stepOf('SELECT on a replica', { isOnReplica: true }),
@@ -66,6 +67,7 @@ function experimentsOf(fault: CallFault, outcome = outcomeOf(), more: Partial<Fa
     abilities: ['redelivery'],
     hasSeveralInstances: false,
     groupOf: () => experimentOf(SERIAL),
+    afterAllOperations: () => experimentOf(SERIAL, []),
     run: () => known(outcome),
     stepsOf: ({ steps }) => steps,
     pathOf: ({ steps }) => steps,
@@ -92,7 +94,7 @@ const trialOf = (fault: CallFault, more?: Partial<Outcome>): Trial => ({
   outcome: outcomeOf(more),
 });
 
-/** Each fault in `CALL_FAULTS` needs an entry here. */
+/** Each fault that has a call needs an entry here. */
 const EXPECTED: { readonly [name: string]: { aims: string[]; circumstance: string; event: string; cause: string } } = {
   lag: {
     aims: ['INSERT'],
@@ -118,6 +120,30 @@ const EXPECTED: { readonly [name: string]: { aims: string[]; circumstance: strin
     event: 'After COMMIT, its answer takes 8 s.',
     cause: 'unfinished work at POST /charge',
   },
+  timeout: {
+    aims: ['POST /charge'],
+    circumstance: 'pay is delayed',
+    event: 'The answer to COMMIT is so late that the service stops waiting.',
+    cause: 'unfinished work at POST /charge',
+  },
+  outage: {
+    aims: ['POST /charge'],
+    circumstance: 'pay is interrupted',
+    event: 'COMMIT fails without any effect, because its host is unavailable.',
+    cause: 'unfinished work at POST /charge',
+  },
+  'serialization-failure': {
+    aims: ['INSERT'],
+    circumstance: 'pay is interrupted',
+    event: 'The transaction of COMMIT gets a serialization failure, and is rolled back.',
+    cause: 'unfinished work at POST /charge',
+  },
+  'lost-commit': {
+    aims: ['INSERT'],
+    circumstance: 'pay is interrupted',
+    event: 'After COMMIT, the connection breaks before its COMMIT reaches the database.',
+    cause: 'unfinished work at POST /charge',
+  },
   redelivery: {
     aims: ['SELECT', 'INSERT', 'COMMIT', 'SELECT on a replica', 'POST /charge', 'SELECT of a job'],
     circumstance: 'a request of pay is delivered again',
@@ -126,7 +152,7 @@ const EXPECTED: { readonly [name: string]: { aims: string[]; circumstance: strin
   },
 };
 
-describe.each(CALL_FAULTS)('the fault $name', (fault) => {
+describe.each(CALL_FAULTS.filter(({ effect }) => effect !== 'waits'))('the fault $name', (fault) => {
   const expected = EXPECTED[fault.name];
 
   it('targets the steps to which it applies', () => {
@@ -141,18 +167,21 @@ describe.each(CALL_FAULTS)('the fault $name', (fault) => {
   });
 
   it('says what happened', () => {
-    const trial = trialOf(fault);
+    const trial = trialOf(fault, fault.name === 'timeout' ? { stall: 'gave-up' } : {});
     expect(fault.circumstance(trial)).toBe(expected?.circumstance);
     expect(fault.describe(trial, SERIAL, TIMING).events[0]).toBe(expected?.event);
   });
 
   it('names a cause and its harmful step', () => {
     const steps = { path: PATH, before: PATH.slice(0, 3), after: PATH.slice(3), repeated: undefined, hasMoreMissingThanExtra: true };
-    const { kind, harmful } = fault.diagnose({
-      ...steps,
-      isWrite: ({ writes }) => writes.length > 0,
-      isDamaging: (s) => s.kind === 'call',
-    });
+    const { kind, harmful } = fault.diagnose(
+      {
+        ...steps,
+        isWrite: ({ writes }) => writes.length > 0,
+        isDamaging: (s) => s.kind === 'call',
+      },
+      trialOf(fault),
+    );
     expect(`${kind} at ${harmful?.text}`).toBe(expected?.cause);
   });
 });
@@ -164,8 +193,14 @@ describe('the table', () => {
   });
 
   it('returns the faults that a definition enables and the runner supports', () => {
-    expect(faultsAskedBy(['pause', 'restart', 'calendar'])).toEqual(['kill', 'stall', 'stalled-overlap']);
-    expect(faultsAskedBy(allProgramFaults, REAL_TIME_ABILITIES)).toEqual(['kill', 'reset']);
+    expect(faultsAskedBy(['pause', 'restart', 'calendar'])).toEqual(['kill', 'stall', 'timeout', 'stalled-overlap', 'periodic']);
+    expect(faultsAskedBy(allProgramFaults, REAL_TIME_ABILITIES)).toEqual([
+      'kill',
+      'reset',
+      'outage',
+      'serialization-failure',
+      'lost-commit',
+    ]);
   });
 
   it('treats an overlap as a fault only if it has a lead and a second call', () => {
@@ -176,6 +211,21 @@ describe('the table', () => {
     expect(experiments.flatMap((each) => faultOf(each) ?? [])).toEqual([]);
   });
 });
+
+const REAL_TIMING = { ...TIMING, longestStallMs: 3_900_000 };
+
+/** Returns the leads that are attempted if the other call is always blocked. */
+function leadsAt(step: ServiceStep, more: Partial<OverlapSearch>, result: Partial<Outcome> = {}): readonly number[] {
+  const [leads, blocked] = [[] as number[], outcomeOf({ wasBlocked: true, ...result })];
+  const attempt = (leadMs: number) => {
+    leads.push(leadMs);
+    return known(blocked);
+  };
+  resultOf(
+    stalledOverlap.casesAt(step, { alone: blocked, other: blocked, overlap: blocked, meetsLock: true, timing: TIMING, attempt, ...more }),
+  );
+  return leads;
+}
 
 describe('the steps to which a fault applies', () => {
   it('a kill also comes before the first lasting write of an operation that changes files', () => {
@@ -204,7 +254,34 @@ describe('the steps to which a fault applies', () => {
     ['does not apply to a step within a transaction', { isInTransaction: true }, 2000, true, []],
   ])('the stall of an overlap %s', (_, step, lockMs, meetsLock, leads) => {
     const alone = outcomeOf({ steps: [stepOf('SET lock', { lockMs })] });
-    expect(stalledOverlap.leadsAt(stepOf('SELECT', step), { alone, meetsLock }, TIMING)).toEqual(leads);
+    expect(leadsAt(stepOf('SELECT', step), { alone, meetsLock })).toEqual(leads);
+  });
+
+  it.each([
+    ['outlasts a lock whose time is known', 30_000, { stall: 'resumed' }, [31_000]],
+    ['gets longer while the other call is still kept out', undefined, { stall: 'resumed' }, [70_000, 970_000]],
+    ["gets shorter than the holder's own timeout", undefined, { stall: 'gave-up', heldMs: 20_000 }, [70_000, 16_000]],
+  ] as const)('on real processes, the stall of an overlap %s', (_, lockMs, result, leads) => {
+    const search = { alone: outcomeOf({ steps: [stepOf('SET lock', { lockMs, atUs: 0 })] }), timing: REAL_TIMING };
+    expect(leadsAt(stepOf('POST /charge', { kind: 'call', atUs: 1 }), search, result)).toEqual(leads);
+  });
+
+  it('on real processes, a job stalls at its outside calls, or else before its first write after the claim', () => {
+    const [claim, write] = ['claim', 'UPDATE'].map((text) => writeOf(text, { isBackground: true })) as [ServiceStep, ServiceStep];
+    const aimsIn = (...steps: ServiceStep[]) =>
+      experimentsOf(stall, outcomeOf({ steps }), { timing: REAL_TIMING }).map(({ schedule }) => 'aim' in schedule && schedule.aim);
+    expect(aimsIn(claim, stepOf('GET', { kind: 'call', isBackground: true }), write)).toEqual([aimAt('GET')]);
+    expect(aimsIn(claim, write)).toEqual([{ ...aimAt('UPDATE'), isBefore: true }]);
+  });
+
+  it('periodic work is held at its lock, or else at its last read, in services with several instances', () => {
+    const at = (hours: number, node: number) => ({ atUs: hours * 3.6e9, node, accesses: [] });
+    const send = (text: string, more: object) => writeOf(text, { kind: 'call', ...more });
+    const steps = [
+      ...[stepOf('web SELECT', at(1, 1)), send('web POST /a', at(1, 1)), send('alone POST /b', at(2, 3))],
+      ...[stepOf('web LOCK', { kind: 'lock', ...at(3, 2) }), stepOf('web SELECT again', at(3, 2)), send('web POST /c', at(3, 2))],
+    ];
+    expect(aimsOf(experimentsOf(periodic, outcomeOf({ steps, heldMs: 9e7 })))).toEqual(['web SELECT', 'web LOCK']);
   });
 });
 
@@ -254,6 +331,8 @@ describe('the verdict', () => {
       run: (experiment) => known({ experiment, outcome: outcomeOf() }),
       serialRun: (turns) => experimentOf({ kind: 'serial', turns }),
       expectOneOf: (experiments) => known(ask(experiments.map(nameOf).join(' or '))),
+      expectNoRepetition: () => known(ask('no repetition')),
+      expectNoDuplicates: () => known(ask('no duplicates')),
       expectStoredAnswer: () => ask('stored answer'),
       expectAnswerOf: () => known(ask('same answer')),
       expectEffectsOf: ({ experiment }) => known(ask(JSON.stringify(experiment.schedule))),

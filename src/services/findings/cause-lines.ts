@@ -36,6 +36,7 @@ export const describeHarm = (finding: DescribedFinding): string => [describeRequ
 /** Names the statement's sender: `first request` or `second request` if an operation races with itself, or else the operation. */
 export function describeSender(finding: DescribedFinding, { operation, role, isBackground }: BlamedStatement): string {
   const { requests = [], cause } = finding;
+  if (finding.kind === 'periodic') return 'periodic job';
   const own = requests.filter((request) => request.operation === operation);
   const comesFirst = (role === 'rival') === (cause?.statements[0]?.role === 'rival');
   if (isBackground && requests.length < 2) return comesFirst ? 'background job' : 'another job';

@@ -18,6 +18,9 @@ const SCHEDULES = {
   overlap: { kind: 'overlap', hold: { aim, forMs: 10 }, leadMs: 0, holdsAgain: false },
   retry: { kind: 'retry', aim, fault: 'kill', waitMs: 10 },
   redelivery: { kind: 'redelivery', pauseMs: 0, lateMs: 0, repetition: { moment: 'end', request: 0, instance: 0 } },
+  outage: { kind: 'retry', aim, fault: 'outage', waitMs: 10 },
+  stall: { kind: 'retry', aim, fault: 'stall', waitMs: 10 },
+  periodic: { kind: 'periodic', travelMs: 0, aim, data: ['api.example *'] },
 } satisfies Record<string, Experiment['schedule']>;
 
 type Call = Outcome['outsideCalls'][number];
@@ -54,6 +57,8 @@ interface Case {
   /** The second call comes after a pause. */
   readonly paused?: Run;
   readonly actual: Run;
+  /** The step at which that run has stalled on real processes. */
+  readonly stalled?: ServiceStep;
 }
 
 const change = (table: string, before: JsonObject | null, after: JsonObject | null, store = 'postgres'): Change => ({
@@ -145,7 +150,7 @@ function serialOutcome(given: Case, { schedule, calls, isTwin }: Experiment): Ou
 /** Judges the case with `verdictOf`, or by a judge that lacks one excuse, and with an argument all guesses. Returns the guess or the kind of each objection. */
 function judge(given: Case, without?: ExcuseId): readonly string[] {
   const { schedule = 'overlap' } = given;
-  const ids = { overlap: [1, 2], retry: [1, 1], redelivery: [1] }[schedule];
+  const ids = { overlap: [1, 2], retry: [1, 1], redelivery: [1], outage: [1], stall: [1], periodic: [1] }[schedule];
   const calls = [...new Set(ids)].map((id) => ({
     operation: 'spend',
     id,
@@ -163,7 +168,8 @@ function judge(given: Case, without?: ExcuseId): readonly string[] {
     ...(given.start && { start: given.start }),
   };
   const actual = schedule === 'retry' ? { statuses: [502, 200], ...given.actual } : given.actual;
-  const trial = { experiment, outcome: outcomeOf(given, actual, ids) };
+  const stall = given.stalled && ({ stall: 'resumed', hit: { step: given.stalled, request: 1 } } as const);
+  const trial = { experiment, outcome: { ...outcomeOf(given, actual, ids), ...stall } };
   const effects = new Effects(given.ignore ?? [], ['api-1', 'api-2'], NOW_MS - 1000);
   const [first, twin] = [false, true].map((isTwin) => ({ experiment, outcome: outcomeOf(given, given.once, [1], isTwin) }));
   if (!given.knowsNoNoise) effects.learnNoise(first as typeof trial, twin as typeof trial);
@@ -286,7 +292,25 @@ const taking = (...ids: number[]): Effect[] => [
   ...ids.map((id) => change('cards', { id, used: false }, { id, used: true })),
 ];
 
+const pay = step({ kind: 'call', idleSignature: 'pay', writes: ['api.example *'] });
+const mark = step({ idleSignature: 'mark', peer: 'redis' });
+const takenOver = (lateMark: Partial<ServiceStep>): Case => ({
+  schedule: 'stall',
+  stalled: pay,
+  once: does(charge, pay, mark),
+  actual: does(charge, charge, pay, ...[pay, mark].map((each) => ({ ...each, isDuringHold: true as const })), { ...mark, ...lateMark }),
+});
+const stalledAt = (stalled: ServiceStep): Case => ({ stalled, once: does(sale), actual: does(sale, sale) });
+const onEachInstance = (effect: Call): Case => ({ schedule: 'periodic', once: does(effect), actual: does(effect, effect) });
+
 const CASES: Record<ExcuseId, readonly [example: Case, counterexample: Case]> = {
+  'missing-effect': [
+    { schedule: 'outage', once: does(sale, charge), actual: does(sale) },
+    { schedule: 'outage', once: does(sale, charge), actual: does(sale, sale) },
+  ],
+  'call-in-flight': [takenOver({ hasChangedNothing: true }), takenOver({})],
+  'stalled-statement': [stalledAt(step({ kind: 'read' })), stalledAt(pay)],
+  'per-instance': [onEachInstance(call('POST', '/heartbeat')), onEachInstance(charge)],
   'short-lived-key': [
     differing(does(sale), does(sale, key('lock', '1', 4000))),
     differing(does(sale), does(sale, key('lock', '1', 60_000))),

@@ -19,6 +19,7 @@ it('every C file is built, without a warning under -Wall -Wextra', ({ skip }) =>
   let dependencies = '';
   const flags = ['-Wall', '-Wextra', '-Werror', '-MMD'];
   for (const name of PRELOADS) compile(`${name}.c`, join(folder, `${name}.so`), [...flags, ...SHARED_LIBRARY]);
+  compile('skip-time.c', join(folder, 'skip-time'), flags);
   for (const hasThreads of [false, true]) {
     // With -MMD the compiler lists the files that it has read, in a file beside each program.
     compileNativeCode(folder, hasThreads, flags);

@@ -1,0 +1,39 @@
+import { expect, it } from 'vitest';
+import type { ServiceStep } from '../../steps/index.ts';
+import { Pace } from './pace.ts';
+
+const HOUR_MS = 3_600_000;
+const START_MS = Date.UTC(2030, 0, 1, 11, 7, 3, 456);
+const heartbeat = { node: 1, signature: 'renew', kind: 'write', writes: ['redis lock'], isEmpty: false } as unknown as ServiceStep;
+
+/** Returns the date after each step of a wait in which a short timer always asks for a step. */
+function datesOf(pace: Pace, ms: number, heartbeatMs = Number.POSITIVE_INFINITY): readonly number[] {
+  const [steps, dates] = [[] as ServiceStep[], [] as number[]];
+  for (let elapsedMs = 0, beatMs = 0; elapsedMs < ms; dates.push(START_MS + elapsedMs)) {
+    const { mostMs, grainMs } = pace.next(steps, elapsedMs, START_MS + elapsedMs);
+    elapsedMs += Math.min(mostMs, grainMs);
+    if (elapsedMs - beatMs < heartbeatMs) continue;
+    steps.push(heartbeat);
+    beatMs = elapsedMs;
+  }
+  return dates;
+}
+
+const longestStepIn = (dates: readonly number[]): number => Math.max(...dates.slice(1).map((date, i) => date - (dates[i] as number)));
+
+it('an hour takes a few hundred steps, and the first minute has none of more than a second', () => {
+  expect(datesOf(new Pace(false), HOUR_MS).length).toBeLessThan(450);
+  expect(longestStepIn(datesOf(new Pace(false), 60_000))).toBeLessThanOrEqual(1000);
+});
+
+it.each([700, 10_000, 100_000])('no step is longer than a third of a heartbeat of %d ms', (periodMs) => {
+  expect(longestStepIn(datesOf(new Pace(false), HOUR_MS, periodMs))).toBeLessThanOrEqual(periodMs / 3);
+});
+
+it('a coarse day ignores heartbeats, and stops in the first second of every fifth minute', () => {
+  const dates = datesOf(new Pace(true), 24 * HOUR_MS, 10_000);
+  const late = dates.filter((date) => date > START_MS + HOUR_MS);
+  expect(dates.length).toBeLessThan(340);
+  expect(late.filter((date) => date % 300_000 >= 1000)).toEqual([]);
+  expect(longestStepIn(late)).toBe(300_000);
+});

@@ -1,0 +1,68 @@
+/** Outside calls and transactions that fail, on real servers. */
+import { describe, expect, it } from 'vitest';
+import { threadedServers } from '../support/threaded-servers.ts';
+import { requireOf, STOCK, service } from './projects.ts';
+import { BANK, cannotSkip, searchWithSkipping, verdictOf } from './skipped-services.ts';
+
+const TAKE = 'UPDATE stock SET amount = amount - 1';
+const CHARGE = "await bank('charges');";
+const searchFor = (fault: string, server: string, definition = {}) =>
+  searchWithSkipping(
+    { 'server.cjs': server + BANK, 'schema.sql': STOCK },
+    { nodes: 1, ...definition },
+    { interruptions: [fault], only: 'retry:buy' },
+  );
+
+/** Runs the transaction again after any error. */
+const inPostgres = (level: string, body: string, after = '') =>
+  service(`for (;;) { const client = await pool.connect(); client.on('error', () => {});
+  try { await client.query('BEGIN ISOLATION LEVEL ${level}'); ${body} await client.query('COMMIT'); client.release(); break; }
+  catch { client.release(true); } } ${after}`);
+const WRITE = `await client.query('${TAKE}');`;
+const REPEATED = ['retry:buy:bank.example (retried transaction)'];
+
+describe.skipIf(cannotSkip)('a step that fails', { timeout: 240_000 }, () => {
+  it.each([
+    ['a call in a serializable transaction is repeated', inPostgres('SERIALIZABLE', WRITE + CHARGE), REPEATED],
+    ['a call after that transaction is not', inPostgres('SERIALIZABLE', WRITE, CHARGE), []],
+    ['a call before the write of a snapshot is repeated', inPostgres('REPEATABLE READ', CHARGE + WRITE), REPEATED],
+    ['a snapshot cannot fail after its last write', inPostgres('REPEATABLE READ', WRITE + CHARGE), []],
+  ])('serialization failure: %s', async (_, server, expected) => {
+    expect(verdictOf(await searchFor('serialization-failure', server))).toEqual(expected);
+  });
+
+  it('a transaction at READ COMMITTED gets no serialization failure, but may lose its connection', async () => {
+    const server = inPostgres('READ COMMITTED', CHARGE + WRITE);
+    expect((await searchFor('serialization-failure', server)).findings).toEqual([]);
+    expect(verdictOf(await searchFor('lost-commit', server))).toEqual(REPEATED);
+  });
+
+  const SERVERS = {
+    mysql: (body: string, after: string) => `const pool = ${requireOf('mysql2/promise')}.createPool(process.env.DATABASE_URL);
+require('node:http').createServer(async (_, response) => { const client = await pool.getConnection();
+  for (;;) try { await client.beginTransaction(); ${body} ${WRITE} await client.commit(); break; }
+  catch (error) { if (error.code !== 'ER_LOCK_DEADLOCK') throw error; await client.rollback(); }
+  client.release(); ${after} response.end(); }).listen(process.env.PORT);`,
+    mongodb: (body: string, after: string) => `const client = new (${requireOf('mongodb')}.MongoClient)(process.env.MONGODB_URL);
+require('node:http').createServer(async (_, response) => { await client.withSession((session) => session.withTransaction(async () => {
+  await client.db().collection('sales').insertOne({ item: 'lamp' }, { session }); ${body} })); ${after} response.end(); }).listen(process.env.PORT);`,
+  };
+
+  it.for(threadedServers)('$title fails a transaction so that its client tries again', async ({ database, lacks, env }, { skip }) => {
+    if (lacks !== null) skip(lacks);
+    Object.assign(process.env, env);
+    const definition = { databases: [database], ...(database === 'mongodb' && { setup: undefined }) };
+    const results = [SERVERS[database](CHARGE, ''), SERVERS[database]('', CHARGE)].map((server) =>
+      searchFor('serialization-failure', server, definition),
+    );
+    expect((await Promise.all(results)).map(verdictOf)).toEqual([REPEATED, []]);
+  });
+
+  it('after status 503, an effect that is repeated is a finding, and an effect that is missing goes to review', async () => {
+    const repeats = service(`for (;;) try { await sql('${TAKE}'); ${CHARGE} break; } catch { await sleep(30_000 / 10); }`);
+    const swallows = service(`await sql('${TAKE}'); await bank('charges').catch(() => {});`);
+    const [repeated, missing] = await Promise.all([searchFor('outage', repeats), searchFor('outage', swallows)]);
+    expect(verdictOf(repeated)).toEqual(['retry:buy:stock (retry after failure)']);
+    expect([missing.findings, missing.review?.map(({ name }) => name)]).toEqual([[], ['retry:buy:bank.example:missing-effect']]);
+  });
+});

@@ -1,0 +1,73 @@
+/** Stalls and periodic work on PostgreSQL, and what skipped time must not break. */
+import { describe, expect, it } from 'vitest';
+import { LOST_UPDATE, STOCK, service } from './projects.ts';
+import { BANK, cannotSkip, searchWithSkipping, verdictOf } from './skipped-services.ts';
+
+const JOBS = `${STOCK} CREATE TABLE jobs (id serial PRIMARY KEY, is_done boolean DEFAULT false, until timestamptz, attempts int DEFAULT 0);
+CREATE TABLE pages (job int); CREATE TABLE leader (name text, until timestamptz); INSERT INTO leader VALUES ('', now());`;
+const ENQUEUE = service("await sql('INSERT INTO jobs DEFAULT VALUES');") + BANK;
+const worker = (lease: string, work: string) => `${ENQUEUE} (async () => { for (;; await sleep(2000)) {
+  const [job] = await sql("UPDATE jobs SET until = now() + '${lease}', attempts = attempts + 1 WHERE NOT is_done AND (until > now()) IS NOT TRUE RETURNING *");
+  if (job) { ${work} } } })();`;
+const FINISH = "await sql('UPDATE jobs SET is_done = true WHERE id = $1', [job.id]); await sql('INSERT INTO pages VALUES ($1)', [job.id]);";
+const FENCED = `const won = await sql('UPDATE jobs SET is_done = true WHERE id = $1 AND attempts = $2 RETURNING id', [job.id, job.attempts]);
+  if (won.length > 0) await sql('INSERT INTO pages VALUES ($1)', [job.id]);`;
+const RENEWED = `const timer = setInterval(() => sql("UPDATE jobs SET until = now() + '3 s' WHERE id = $1", [job.id]), 1000);
+  await bank('render'); ${FINISH} clearInterval(timer);`;
+const filesOf = (server: string, schema = JOBS) => ({ 'server.cjs': server, 'schema.sql': schema });
+
+describe.skipIf(cannotSkip)('with skipped time', { timeout: 400_000 }, () => {
+  it.each([
+    ['a lease of half an hour expires', worker('30 min', FINISH), ['retry:buy:pages (expired lease)']],
+    ['a fenced write passes', worker('20 s', `await bank('render'); ${FENCED}`), []],
+    ['a short lease that is renewed passes', worker('3 s', RENEWED), []],
+  ])('%s', async (_, server, expected) => {
+    const result = await searchWithSkipping(filesOf(server), {}, { interruptions: ['stall'] });
+    expect(verdictOf(result)).toEqual(expected);
+    expect(result.places?.filter(({ kind }) => kind === 'stall').map(({ state }) => state)).toEqual([
+      expected.length > 0 ? 'race' : 'tried',
+    ]);
+  });
+
+  it('an offer of the starting state does not expire because earlier experiments have skipped time', async () => {
+    const schema = `${JOBS} CREATE TABLE offers AS SELECT now() + '30 min' AS ends;`;
+    const server = worker('40 min', FINISH).replace(
+      'INSERT INTO jobs DEFAULT VALUES',
+      'INSERT INTO jobs (attempts) SELECT 0 FROM offers WHERE ends > now()',
+    );
+    expect(verdictOf(await searchWithSkipping(filesOf(server, schema), {}, { interruptions: ['stall'] }))).toEqual([
+      'retry:buy:pages (expired lease)',
+    ]);
+  });
+
+  it('the race of a job is found although its poller remembers a date that has been set back', async () => {
+    const server = `${ENQUEUE} let dueMs = 0; setInterval(async () => { if (Date.now() < dueMs) return; dueMs = Date.now() + 500;
+      for (const job of await sql('DELETE FROM jobs WHERE id = (SELECT min(id) FROM jobs) RETURNING id')) { ${LOST_UPDATE} } }, 100);`;
+    const { findings } = await searchWithSkipping(filesOf(server), {}, { interruptions: [], keepGoing: false });
+    expect(findings.map(({ name }) => name)).toEqual(['race:buy+buy:stock']);
+  });
+
+  it('the race of a service is found although it refuses to work after its date has been set back', async () => {
+    const server = `let latestMs = 0; ${service(`if (Date.now() < latestMs) throw new Error('clock moved backwards'); latestMs = Date.now(); ${LOST_UPDATE}`)}`;
+    expect(verdictOf(await searchWithSkipping(filesOf(server), {}, { interruptions: [] }))).toEqual(['race:buy+buy:stock (lost update)']);
+  });
+
+  const hourly = (guard: string) => `${ENQUEUE} const name = String(Math.random()); let isLeader = false;
+    const elect = async () => { isLeader = (await sql("UPDATE leader SET name = $1, until = now() + '30 s' WHERE name = $1 OR until < now() RETURNING 1", [name])).length > 0; };
+    setInterval(elect, 10_000); setInterval(() => ${guard} && sql('INSERT INTO pages SELECT count(*) FROM jobs'), 3_600_000);`;
+
+  it('an hourly job is reported on each instance, but not on a leader with a short lease', async () => {
+    const results = ['true', 'isLeader'].map((guard) => searchWithSkipping(filesOf(hourly(guard)), {}, { only: 'periodic' }));
+    expect((await Promise.all(results)).map(({ findings }) => findings.map(({ name }) => name.replace(/:[^:]+:/, ':')))).toEqual([
+      ['periodic:pages'],
+      [],
+    ]);
+  });
+
+  it('without skipping, the search says once what it leaves out', async () => {
+    const { notTested } = await searchWithSkipping(filesOf(service("await bank('charges');") + BANK), {}, { skipsTime: false });
+    expect(notTested.filter((line) => /stall|periodic|times out/.test(line))).toEqual([
+      'stalls, timeouts and periodic work, which need skipped time: --no-skip-time is given',
+    ]);
+  });
+});
