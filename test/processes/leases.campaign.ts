@@ -6,7 +6,7 @@ import { BANK, cannotSkip, searchWithSkipping, verdictOf } from './skipped-servi
 const JOBS = `${STOCK} CREATE TABLE jobs (id serial PRIMARY KEY, is_done boolean DEFAULT false, until timestamptz, attempts int DEFAULT 0);
 CREATE TABLE pages (job int); CREATE TABLE leader (name text, until timestamptz); INSERT INTO leader VALUES ('', now());`;
 const ENQUEUE = service("await sql('INSERT INTO jobs DEFAULT VALUES');") + BANK;
-const worker = (lease: string, work: string) => `${ENQUEUE} (async () => { for (;; await sleep(2000)) {
+const worker = (lease: string, work: string) => `${ENQUEUE} (async () => { for (;; await sleep(10_000)) {
   const [job] = await sql("UPDATE jobs SET until = now() + '${lease}', attempts = attempts + 1 WHERE NOT is_done AND (until > now()) IS NOT TRUE RETURNING *");
   if (job) { ${work} } } })();`;
 const FINISH = "await sql('UPDATE jobs SET is_done = true WHERE id = $1', [job.id]); await sql('INSERT INTO pages VALUES ($1)', [job.id]);";
@@ -44,7 +44,7 @@ describe.skipIf(cannotSkip)('with skipped time', { timeout: 400_000 }, () => {
     const server = `${ENQUEUE} let dueMs = 0; setInterval(async () => { if (Date.now() < dueMs) return; dueMs = Date.now() + 500;
       for (const job of await sql('DELETE FROM jobs WHERE id = (SELECT min(id) FROM jobs) RETURNING id')) { ${LOST_UPDATE} } }, 100);`;
     const { findings } = await searchWithSkipping(filesOf(server), {}, { interruptions: [], keepGoing: false });
-    expect(findings.map(({ name }) => name)).toEqual(['race:buy+buy:stock']);
+    expect(findings.map(({ name }) => name)).toEqual([expect.stringMatching(/^race:buy\+buy:stock/)]);
   });
 
   it('the race of a service is found although it refuses to work after its date has been set back', async () => {

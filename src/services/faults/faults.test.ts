@@ -296,7 +296,7 @@ describe('on a stage', () => {
     };
     const stage = {
       timing: TIMING,
-      control: { arm, release: note('release') },
+      control: { arm, release: note('release'), steps: [] },
       callerOf: () => ({ answer: answerOf(500), allow: () => undefined }),
       until: () => Promise.resolve(true),
       changed: () => undefined,

@@ -66,7 +66,9 @@ function* ownJobCases(context: CaseContext, { experiment, outcome }: Trial): Wor
   const [, ...laterWrites] = steps.filter(
     ({ isBackground, writes, isInTransaction }) => !isBackground && writes.length > 0 && !isInTransaction,
   );
-  const leadMs = Math.min(survey.pollMs, survey.timing.longestHoldMs) + survey.timing.quietMs;
+  const { longestHoldMs, longWaitMs, quietMs } = survey.timing;
+  // In real time, a poll may come later than any that was measured.
+  const leadMs = (survey.knowledge.isRealTime ? Math.min(2 * survey.pollMs, longWaitMs) : Math.min(survey.pollMs, longestHoldMs)) + quietMs;
   for (const aim of [
     ...(isUnclaimed ? [ofJob] : []),
     ...laterWrites.filter(isEarlyOccurrence).map((step) => ({ ...step, isBefore: true })),

@@ -49,15 +49,15 @@ export class PeriodicWork {
     return this.#signatures.has(signature);
   }
 
-  /** Takes the steps of an experiment without operations. Returns whether any of them is new. */
-  learn(idleSteps: readonly ServiceStep[]): boolean {
+  /** Takes the steps of an experiment without operations. Returns whether any of them is new. Polls may be as slow as `slowestMs`. */
+  learn(idleSteps: readonly ServiceStep[], slowestMs = 0): boolean {
     const known = this.#signatures.size;
     for (const { signature } of idleSteps) this.#signatures.add(signature);
     for (const name of idleSteps.flatMap(polledData)) this.#data.add(name);
     for (const steps of groupBy(idleSteps, ({ node, signature }) => `${node} ${signature}`).values()) {
       const periodMs = Math.max(...steps.map(({ atUs }, i) => (atUs - (steps[i - 1]?.atUs ?? 0)) / 1000));
       const polled = (steps.at(-1)?.atUs ?? 0) - (steps[0]?.atUs ?? 0) > 1e6 ? polledData(steps[0] as ServiceStep) : [];
-      if (steps.length > 1 && periodMs <= LONGEST_POLL_MS * 1.1)
+      if (steps.length > 1 && periodMs <= Math.max(LONGEST_POLL_MS * 1.1, slowestMs))
         this.#polls.push({ ...joinUses(steps), polled, periodMs: Math.ceil(periodMs) });
     }
     return this.#signatures.size > known;

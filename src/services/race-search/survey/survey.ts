@@ -407,7 +407,7 @@ export class Survey {
         effects.exclusions.learnIdle(effects.factsOf(idle));
         if (this.knowledge.isRealTime === true)
           effects.exclusions.polls.push(...idle.outcome.steps.filter((step) => step.occurrence === 0));
-        if (!this.routine.learn(idle.outcome.steps)) return;
+        if (!this.routine.learn(idle.outcome.steps, this.knowledge.isRealTime ? this.timing.longWaitMs : 0)) return;
       }
     } catch (error) {
       // If no state can be reached, each operation gives its own reason later.

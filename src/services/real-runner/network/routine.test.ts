@@ -6,7 +6,7 @@ import { isWorthHolding, LONGEST_POLL_PAUSE_MS, Routine } from './routine.ts';
 
 /** For each run of an operation, whether the statement is taken for its own. It comes 10 ms into the request, or not at all. */
 function attribute(periodMs: number, comes: readonly boolean[], routine = new Routine()): readonly boolean[] {
-  vi.useFakeTimers({ toFake: ['performance'] });
+  vi.useFakeTimers({ toFake: ['Date'] });
   onTestFinished(() => void vi.useRealTimers());
   routine.isLearning = true;
   for (let i = 0; i < 5; i++) {

@@ -10,6 +10,10 @@ import { rulesOf } from '../../stores/index.ts';
 
 /** Sees two polls of a worker that asks every three seconds. A statement with longer pauses comes from a rare timer. */
 export const LONGEST_POLL_PAUSE_MS = 7000;
+/** A statement that comes again sooner is part of a loop. */
+const SHORTEST_POLL_PAUSE_MS = 200;
+/** With skipped time, a whole search also finds the workers that ask only this often. */
+export const SLOWEST_POLL_MS = 16_000;
 /** How often an operation runs before its statements count as known. */
 const WATCHED_PHASES = 8;
 /** A statement that came during requests with a smaller chance than this is no poll. */
@@ -20,6 +24,8 @@ interface Poll {
   readonly step: ServiceStep;
   /** The times at which the poll was seen during learning. */
   readonly times: number[];
+  /** For a poll that has found no job during learning: the shortest time until an instance sent it again. */
+  periodMs?: number;
   /** The instances that send it. */
   readonly nodes: Set<number>;
   /** The time of its latest answer. */
@@ -71,15 +77,23 @@ export class Routine {
   /** For each operation, the number of phases in which it has run. */
   readonly #phases = new Map<string, number>();
 
+  /** During learning, by instance and statement: the time of the latest poll. */
+  readonly #learntMs = new Map<string, number>();
   readonly #nowMs: () => number;
 
   /** `nowMs` reads the services' monotonic clock. */
-  constructor(nowMs: () => number = Date.now) {
+  constructor(nowMs = (): number => Date.now()) {
     this.#nowMs = nowMs;
   }
 
   get isEmpty(): boolean {
     return this.learnt.polls.size === 0;
+  }
+
+  /** After this time, each poll for jobs has come again. */
+  get longestPauseMs(): number {
+    const periods = [...this.learnt.polls.values()].map(({ periodMs = 0 }) => (periodMs <= SLOWEST_POLL_MS ? periodMs : 0));
+    return Math.max(LONGEST_POLL_PAUSE_MS, 1000 * Math.round(Math.max(0, ...periods) / 1000 + 2));
   }
 
   /** Adds what another session has learnt. */
@@ -135,7 +149,7 @@ export class Routine {
     const learnPoll = (): Poll =>
       getOrCreate(polls, `${service} ${statement}`, (): Poll => ({ service, step, times: [], nodes: new Set(), seenMs: 0 }));
     if (this.isLearning) signatures.add(signature);
-    if (this.isLearning && opensWork) learnPoll().times.push(this.#nowMs());
+    if (this.isLearning && opensWork) this.#notePoll(learnPoll(), step);
     const isRoutine = this.hasStep(step);
     for (const poll of isRoutine ? [] : [...polls.values()].filter((each) => mayFind(each, step))) {
       poll.hasWriters = true;
@@ -151,9 +165,17 @@ export class Routine {
     this.emptyPolls.clear();
   }
 
+  #notePoll(poll: Poll, { node, signature, isEmpty, hasChangedNothing }: ServiceStep): void {
+    const [nowMs, key] = [this.#nowMs(), `${node} ${signature}`];
+    const pauseMs = nowMs - (this.#learntMs.get(key) ?? nowMs);
+    poll.times.push(nowMs);
+    this.#learntMs.set(key, nowMs);
+    if ((isEmpty || hasChangedNothing) && pauseMs > SHORTEST_POLL_PAUSE_MS) poll.periodMs = Math.min(poll.periodMs ?? pauseMs, pauseMs);
+  }
+
   #noteAnswer(poll: Poll, step: ServiceStep): void {
     const pauseMs = this.#nowMs() - poll.seenMs;
-    poll.isRegular ||= pauseMs > 200 && pauseMs < LONGEST_POLL_PAUSE_MS && poll.nodes.has(step.node);
+    poll.isRegular ||= pauseMs > SHORTEST_POLL_PAUSE_MS && pauseMs < this.longestPauseMs && poll.nodes.has(step.node);
     poll.seenMs = this.#nowMs();
     poll.nodes.add(step.node);
     const hasAskedBefore = this.due.get(poll)?.delete(step.node) === false;
@@ -164,7 +186,7 @@ export class Routine {
   /** A service in `blocked` waits at its server for a job. Polls begin anew at `startMs`, the time of the latest start. */
   isAnyDue(blocked: readonly string[], startMs: number): boolean {
     const isExpected = ({ seenMs, isRegular }: Poll): boolean =>
-      Math.max(seenMs, isRegular ? startMs : 0) > this.#nowMs() - LONGEST_POLL_PAUSE_MS;
+      Math.max(seenMs, isRegular ? startMs : 0) > this.#nowMs() - this.longestPauseMs;
     return [...this.due.keys()].some((poll) => isExpected(poll) && !blocked.includes(poll.service));
   }
 

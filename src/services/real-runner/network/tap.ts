@@ -121,7 +121,7 @@ export class Tap {
   readonly #nowMs: () => number;
 
   /** `nowMs` reads the services' monotonic clock. */
-  constructor(nowMs: () => number = Date.now) {
+  constructor(nowMs = (): number => Date.now()) {
     this.#nowMs = nowMs;
     this.control = new StepControl(() => Math.round(1000 * nowMs()));
     this.routine = new Routine(nowMs);

@@ -58,7 +58,11 @@ export async function compareInSessions(
 
   await runner.run(comparison.run(wantsWorkers), goesOn);
   if (isOver()) return;
-  const pool = new SessionPool(runner, options, { sharedSetup, skipsTime: session.deployment.clock.obstacle === null });
+  const pool = new SessionPool(runner, options, {
+    sharedSetup,
+    skipsTime: session.deployment.clock.obstacle === null,
+    quick: !session.watchesLonger,
+  });
   const closePool = (): void => void pool.close();
   try {
     session.signal.throwIfAborted();

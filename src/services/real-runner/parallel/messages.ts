@@ -14,6 +14,7 @@ import type { SharedSetup } from '../run/saved-setup.ts';
 export interface SessionData {
   readonly sharedSetup: SharedSetup | null;
   readonly skipsTime: boolean;
+  readonly quick?: boolean;
 }
 
 export type Order =

@@ -14,9 +14,9 @@ export async function serveSession(program: RealProgram): Promise<never> {
   const closing = new AbortController();
   const { signal } = closing;
   port.on('message', (order: Order) => order.do === 'close' && closing.abort());
-  const { sharedSetup, skipsTime } = workerData as SessionData;
+  const { sharedSetup, skipsTime, quick } = workerData as SessionData;
   const setupStore = new SetupStore(sharedSetup);
-  const session = new Session(program, { isFenced: true, skipsTime, signal, setupStore });
+  const session = new Session(program, { isFenced: true, skipsTime, quick, signal, setupStore });
   try {
     const runner = await openRunner(session);
     const limits = new Limits(session, runner);

@@ -15,7 +15,7 @@ import {
   type Timing,
   type Work,
 } from '../../experiments/index.ts';
-import { type LearntRoutine, LONGEST_POLL_PAUSE_MS } from '../network/routine.ts';
+import type { LearntRoutine } from '../network/routine.ts';
 import { ExperimentTime } from '../time/experiment-time.ts';
 import type { Instance } from './instance.ts';
 import { complaintIn } from './output.ts';
@@ -116,7 +116,11 @@ export class RealRunner implements Runner {
       longestStallMs: LONGEST_STALL_MS,
       lagMs: 0,
       get longWaitMs() {
-        return Math.max(program.settleMs ?? 0, hasWorkers || !deployment.tap.routine.isEmpty ? LONGEST_POLL_PAUSE_MS : LONG_WAIT_MS);
+        const { routine } = deployment.tap;
+        return Math.max(
+          program.settleMs ?? 0,
+          hasWorkers || !routine.isEmpty || session.watchesLonger ? routine.longestPauseMs : LONG_WAIT_MS,
+        );
       },
       recoveryMs: RECOVERY_MS,
     };
@@ -169,8 +173,7 @@ export class RealRunner implements Runner {
   async #reply({ experiment, processes }: ExperimentRequest): Promise<ExperimentReply> {
     try {
       if (experiment.patch !== undefined) await this.#usePatch(experiment.patch);
-      // Timers count from the start of their process.
-      if (experiment.schedule.kind === 'periodic') this.#demandRestart();
+      if (this.#time.needsNewProcesses(experiment)) this.#demandRestart();
       const reply = await this.#carryOut(experiment, processes);
       if (processes === 'any' || processes === 'traced')
         await this.#time.checkDate(experiment, reply.outcome, async (restarts) => {

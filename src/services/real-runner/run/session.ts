@@ -114,6 +114,11 @@ export class Session {
     this.waiting = new Waiting(this.deployment, isFenced, signal);
   }
 
+  /** Whether background work and slow pollers are watched for longer, because that costs no waiting. */
+  get watchesLonger(): boolean {
+    return this.#options.quick !== true && this.deployment.clock.obstacle === null;
+  }
+
   /** Where the code of the test reaches the first instance. */
   get frontUrl(): string {
     return this.#fronts.urlOf(this.deployment.fronts[0] as Instance);

@@ -4,6 +4,7 @@ import type { Contents } from '../../database-changes/index.ts';
 import {
   type Crash,
   type Experiment,
+  hasLead,
   type OperationCall,
   type Outcome,
   runPhases,
@@ -14,6 +15,7 @@ import {
 } from '../../experiments/index.ts';
 import { faultOf, overlapFaultOf } from '../../faults/index.ts';
 import { sendTo } from '../network/http-messages.ts';
+import { SLOWEST_POLL_MS } from '../network/routine.ts';
 import type { Tap } from '../network/tap.ts';
 import type { Caller } from './caller.ts';
 import { findLoginLock, type LoginWait, observeWait } from './login-lock.ts';
@@ -117,8 +119,11 @@ export class RealStage implements Stage {
     const fault = faultOf(this.#experiment);
     const isStall = isOver !== undefined || (overlapFaultOf(this.#experiment) !== undefined && this.#stall === undefined);
     if (isStall && calls.length > 0 && this.control.heldCount > 0) return this.#stallFor(wantedMs, isOver);
-    if ((fault !== undefined && fault.effect !== 'repeats') || isSerialHold) return void (await waiting.sleep(wantedMs, isOver));
+    // A poll that was under way before the job was stored finds nothing, and would end the lead too early.
+    const isLead = hasLead(this.#experiment) && calls.length === 1 && this.control.heldCount > 0;
+    if ((fault !== undefined && fault.effect !== 'repeats') || isSerialHold || isLead) return void (await waiting.sleep(wantedMs, isOver));
     if (this.#tap.routine.isLearning) {
+      if (this.#session.watchesLonger) return void (await waiting.sleep(Math.max(wantedMs, 2 * SLOWEST_POLL_MS)));
       await waiting.sleep(wantedMs);
       // If there are any polls, slower ones are likely too.
       return void (await waiting.sleep(this.timing.longWaitMs - wantedMs));

@@ -184,7 +184,8 @@ export class Waiting {
 
   /** Waits for rest, and until the pollers have taken the jobs that were queued. */
   async drain(): Promise<void> {
-    await this.sleep(2 * LONGEST_POLL_PAUSE_MS, () => !this.#deployment.tap.hasDuePolls);
+    const { tap } = this.#deployment;
+    await this.sleep(2 * tap.routine.longestPauseMs, () => !tap.hasDuePolls);
   }
 
   /** Lets the time pass, and then waits for rest. Resolves with true if `isOver` has ended that early. For `isCoarse`, see `Pace`. */

@@ -11,18 +11,23 @@ import { hasEffect } from '../../steps/index.ts';
 import type { Session } from '../run/session.ts';
 
 /** After a greater lead of the date, the services are restarted. */
-const LONGEST_KEPT_LEAD_MS = 20_000;
+const LONGEST_KEPT_LEAD_MS = 60_000;
+/** They are also restarted before a wait for a sweeper, if they have seen a date that is this far ahead. */
+const LONGEST_LEAD_BEFORE_SWEEP_MS = 4000;
 /** If time turns out not to be skippable, a wait for a sweeper is still finished in real time. */
 const LONGEST_REAL_WAIT_MS = 120_000;
+/** If the services cannot have their date set back, only a wait of this length is worth a restart. */
+const SHORTEST_SKIP_WITH_RESTART_MS = 10_000;
 const SECOND_US = 1e6;
 
-/** The statuses and writes of a run. Without operations: the polls that have lasted from its first seconds on. */
+/** The statuses and writes of a run. Without operations: the polls that have come from its beginning on. */
 function traitsOf({ answers, steps }: Outcome): readonly string[] {
   if (answers.length > 0)
     return [...answers.map(({ status }) => `status ${status}`), ...steps.filter(hasEffect).map((step) => step.signature)];
   return [...groupBy(steps, ({ node, signature }) => `${node} ${signature}`)].flatMap(([poll, all]) => {
     const [firstUs = 0, lastUs = 0] = [all[0]?.atUs, all.at(-1)?.atUs];
-    return firstUs < 3.5 * SECOND_US && lastUs - firstUs > SECOND_US ? poll : [];
+    const periodUs = (lastUs - firstUs) / (all.length - 1);
+    return lastUs - firstUs > SECOND_US && firstUs < 1.5 * periodUs + SECOND_US ? poll : [];
   });
 }
 
@@ -33,8 +38,19 @@ export class ExperimentTime {
   /** In the latest experiment, a service has taken a step while the date was ahead. */
   #hasWorkedAhead = false;
 
+  /** The latest date that the running processes have seen. */
+  #latestDateMs = 0;
+
   constructor(session: Session) {
     this.#session = session;
+  }
+
+  /** Call before `run`, and restart all services if it is true. Timers count from their start, and a sweeper may remember a later date. */
+  needsNewProcesses({ schedule }: Experiment): boolean {
+    const hasSeenLead = this.#latestDateMs - Date.now() > LONGEST_LEAD_BEFORE_SWEEP_MS;
+    const isNeeded = schedule.kind === 'periodic' || (schedule.kind === 'retry' && schedule.waitMs > LONGEST_KEPT_LEAD_MS && hasSeenLead);
+    if (isNeeded) this.#latestDateMs = 0;
+    return isNeeded;
   }
 
   /** An experiment whose wait was cut off counts as one whose step never came. */
@@ -53,6 +69,7 @@ export class ExperimentTime {
       return { outcome: waiting.cutOffCount > cutOffCount ? { ...outcome, hit: null } : outcome, needsRestart };
     } finally {
       waiting.shortestSkipMs = waiting.longestRealMs = Number.POSITIVE_INFINITY;
+      this.#latestDateMs = clock.dateLeadMs > LONGEST_KEPT_LEAD_MS ? 0 : Math.max(this.#latestDateMs, clock.dateMs);
       if (clock.dateLeadMs > 0) await clock.setDateBack();
     }
   }
@@ -66,7 +83,7 @@ export class ExperimentTime {
     const again = new Set(traitsOf(await repeat(false)));
     const lost = traitsOf(first).filter((trait) => !again.has(trait));
     if (lost.length === 0) return;
-    this.#shortestSkipMs = LONGEST_KEPT_LEAD_MS;
+    this.#shortestSkipMs = SHORTEST_SKIP_WITH_RESTART_MS;
     if (!traitsOf(await repeat(true)).some((trait) => lost.includes(trait))) this.#shortestSkipMs = 0;
   }
 }
