@@ -6,7 +6,7 @@ import { BANK, cannotSkip, searchWithSkipping, verdictOf } from './skipped-servi
 const JOBS = `${STOCK} CREATE TABLE jobs (id serial PRIMARY KEY, is_done boolean DEFAULT false, until timestamptz, attempts int DEFAULT 0);
 CREATE TABLE pages (job int); CREATE TABLE leader (name text, until timestamptz); INSERT INTO leader VALUES ('', now());`;
 const ENQUEUE = service("await sql('INSERT INTO jobs DEFAULT VALUES');") + BANK;
-const worker = (lease: string, work: string) => `${ENQUEUE} (async () => { for (;; await sleep(10_000)) {
+const worker = (lease: string, work: string, pollMs = 10_000) => `${ENQUEUE} (async () => { for (;; await sleep(${pollMs})) {
   const [job] = await sql("UPDATE jobs SET until = now() + '${lease}', attempts = attempts + 1 WHERE NOT is_done AND (until > now()) IS NOT TRUE RETURNING *");
   if (job) { ${work} } } })();`;
 const FINISH = "await sql('UPDATE jobs SET is_done = true WHERE id = $1', [job.id]); await sql('INSERT INTO pages VALUES ($1)', [job.id]);";
@@ -20,7 +20,7 @@ describe.skipIf(cannotSkip)('with skipped time', { timeout: 400_000 }, () => {
   it.each([
     ['a lease of half an hour expires', worker('30 min', FINISH), ['retry:buy:pages (expired lease)']],
     ['a fenced write passes', worker('20 s', `await bank('render'); ${FENCED}`), []],
-    ['a short lease that is renewed passes', worker('3 s', RENEWED), []],
+    ['a short lease that is renewed passes', worker('3 s', RENEWED, 500), []],
   ])('%s', async (_, server, expected) => {
     const result = await searchWithSkipping(filesOf(server), {}, { interruptions: ['stall'] });
     expect(verdictOf(result)).toEqual(expected);
