@@ -9,7 +9,8 @@ struct wait_call;
 static struct thread {
   pid_t id, process;
   int stat_file;
-  int is_of_server;   /* A server's short waits are housekeeping, so they cause no steps. */
+  int is_of_server;
+  int is_of_runtime;  /* The short waits of such a thread, and those of a server, are housekeeping. */
   int is_stopped;     /* by a signal such as SIGSTOP */
   int is_interrupted; /* by the supervisor, which has yet to see its stop */
   int reads_with_timeout;
@@ -104,18 +105,20 @@ static void remove_thread(struct thread *t) {
 }
 
 /* Whether the thread runs, or waits for a core, a disk or the supervisor. */
-static int is_busy(const struct thread *t) {
+static int is_busy(struct thread *t) {
   char text[64] = {0};
   char *name_end = pread(t->stat_file, text, sizeof text - 1, 0) > 0 ? strrchr(text, ')') : NULL;
+  // The JVM would otherwise cause twenty steps in each second.
+  t->is_of_runtime = strstr(text, "(VM ") || strstr(text, "(G1 ") || strstr(text, "(Monitor Defl");
   return name_end && name_end[2] && strchr(t->is_stopped ? "RD" : "RDt", name_end[2]);
 }
 
 static int64_t total_cpu_time(void) {
   int64_t total = 0;
   EACH_PROCESS(t) {
-    clockid_t clock;
+    clockid_t clock = ~(unsigned)t->id << 3 | 2; /* as clock_getcpuclockid gives it, without its system call */
     struct timespec used;
-    if (clock_getcpuclockid(t->id, &clock) == 0 && clock_gettime(clock, &used) == 0) total += used.tv_sec * SECOND + used.tv_nsec;
+    if (clock_gettime(clock, &used) == 0) total += used.tv_sec * SECOND + used.tv_nsec;
   }
   return total;
 }

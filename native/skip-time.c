@@ -61,7 +61,7 @@
 #include "skip-time-timers.h"
 
 #define JOIN_SIGNAL SIGRTMIN
-#define SERVER_GRAIN SECOND
+#define HOUSEKEEPING_GRAIN SECOND
 #define LONGEST_UNREST (50 * MS)
 #define LONGEST_SHUTDOWN (30 * SECOND)
 /* From this lead of the date on, a service's master processes stop at each system call, so that their file times can be shifted. */
@@ -178,7 +178,7 @@ static int64_t find_next_deadline(int64_t most, int64_t grain) {
   read_timer_files();
   EACH_TIMER_FILE(f) next = earlier_end(next, f->deadline, f->deadline - time, grain, time);
   EACH_THREAD(t) {
-    int64_t own_grain = t->is_of_server && grain < SERVER_GRAIN ? SERVER_GRAIN : grain;
+    int64_t own_grain = (t->is_of_server || t->is_of_runtime) && grain < HOUSEKEEPING_GRAIN ? HOUSEKEEPING_GRAIN : grain;
     next = earlier_end(next, t->deadline, t->length, own_grain, time);
     next = earlier_end(next, t->alarm, t->alarm_length, own_grain, time);
   }
@@ -187,10 +187,11 @@ static int64_t find_next_deadline(int64_t most, int64_t grain) {
 
 static void step(int64_t most, int64_t grain) {
   int64_t distance = find_next_deadline(most, grain) - now();
+  // A deadline in the past belongs to a wait that is over. Ending that wait forgets the deadline.
+  EACH_THREAD(t) t->is_late = 1;
   if (distance <= 0) return;
   move_clock(distance);
   move_timer_files();
-  EACH_THREAD(t) t->is_late = 1;
   if (distance < 2 * SECOND) return;
   // A master process would otherwise kill the workers that have not yet sent their heartbeat.
   defers_parents = 1;

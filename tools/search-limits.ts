@@ -64,7 +64,7 @@ function waitRows(): readonly Row[] {
     {
       subject: 'the wait for background work',
       simulate: formatTime(timing.longWaitMs),
-      check: `${formatTime(real.LONG_WAIT_MS)}, or ${formatTime(real.LONGEST_POLL_PAUSE_MS)} with workers or pollers`,
+      check: `${formatTime(real.LONGEST_POLL_PAUSE_MS)}, and longer for polls of up to ${formatTime(real.SLOWEST_POLL_MS)}. With \`--quick\` or in real time: ${formatTime(real.LONGEST_POLL_PAUSE_MS)} with workers or pollers, or else ${formatTime(real.LONG_WAIT_MS)}`,
       setting: '`settleMs`, for `check`',
     },
     {
@@ -73,7 +73,7 @@ function waitRows(): readonly Row[] {
       check: formatTime(real.RECOVERY_MS),
     },
     { subject: 'the wait for idle tests', simulate: 'runs no tests', check: formatTime(real.LONGEST_SILENCE_MS) },
-    simulatorOnly('stall', 'a stall', timing.stallMs),
+    { subject: 'a stall', simulate: formatTime(timing.stallMs), check: formatTime(real.LONGEST_STALL_MS) },
     simulatorOnly('lag', 'the lag of a replica', timing.lagMs),
   ];
 }

@@ -28,7 +28,7 @@ export const LONG_WAIT_MS = 1500;
 /** Outlasts a lease or a sweeper of one minute. */
 export const RECOVERY_MS = 65_000;
 /** Outlasts a lease of one hour. */
-const LONGEST_STALL_MS = 3_900_000;
+export const LONGEST_STALL_MS = 3_900_000;
 /** Times in whole seconds have to differ between a run and its twin. */
 const TWIN_SHIFT_MS = 1000;
 /** A login that expires sooner is renewed before an experiment. */

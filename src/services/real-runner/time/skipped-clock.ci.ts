@@ -96,6 +96,14 @@ describe.skipIf((await whyNoSkipping()) !== null)('the skipped clock (needs Linu
     expect(await run('sh', '-c', script)).toBe('a\nb\nc\n');
   });
 
+  it('moves on although a wait has ended by itself before the first step', async () => {
+    const { clock, start } = await openClock();
+    const child = start('bash', '-c', 'read -t 0.01 line; echo; read line');
+    await once(child.stdout, 'data');
+    for (const startMs = clock.leadMs; clock.leadMs - startMs < 1000; ) await clock.step(1000, 0);
+    expect(clock.obstacle).toBeNull();
+  });
+
   it('sets the date back, but not the monotonic clock', async () => {
     const { run, clock, start } = await openClock();
     await run('sleep', '86400');
