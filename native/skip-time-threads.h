@@ -13,14 +13,15 @@ static struct thread {
   int is_of_runtime;  /* The short waits of such a thread, and those of a server, are housekeeping. */
   int is_stopped;     /* by a signal such as SIGSTOP */
   int is_interrupted; /* by the supervisor, which has yet to see its stop */
-  int reads_with_timeout;
   /* The latest wait, which may be over. `deadline` is on the skipped monotonic clock. */
   const struct wait_call *wait;
   uint64_t wait_argument;
   int64_t deadline, length;
   int is_late; /* The kernel would end the wait after `deadline`. */
+  int reads_with_timeout; /* Its process has set SO_RCVTIMEO. */
   /* Only in the first thread of a process: */
   int has_children, memory_file;
+  const char *unknown_wait; /* completes "the process NAME ..." */
   uint64_t vdso;
   int64_t alarm, alarm_length, alarm_interval;
 } *threads;
@@ -50,6 +51,13 @@ static ssize_t read_proc(pid_t id, const char *name, void *text, size_t size) {
 static int number_after(const char *text, const char *label) {
   const char *found = strstr(text, label);
   return found ? atoi(found + strlen(label)) : 0;
+}
+
+/* Whether the thread may be in that system call. Interrupting another call could cut a write short. */
+static int may_be_in_call(const struct thread *t, int number) {
+  char text[32];
+  if (read_proc(t->id, "syscall", text, sizeof text) <= 0) return 1;
+  return text[0] == 'r' || atoi(text) == number || atoi(text) == SYS_restart_syscall;
 }
 
 static void note_obstacle(const struct thread *t, const char *problem) {
@@ -91,6 +99,7 @@ static struct thread *add_thread(pid_t id) {
   if (origin && process == id) origin->has_children = 1;
   struct thread *t = &threads[thread_count++];
   *t = (struct thread){.id = id, .process = process, .is_of_server = origin && origin->is_of_server, .deadline = NEVER, .alarm = NEVER};
+  t->reads_with_timeout = origin && origin->reads_with_timeout;
   t->stat_file = open_proc(id, "stat", O_RDONLY);
   t->memory_file = -1;
   if (t->stat_file < 0 && errno == EMFILE) strcpy(obstacle, "the services have more threads than `ulimit -n` allows files");

@@ -94,13 +94,15 @@ static void move_timer_files(void) {
 static void note_timer(struct thread *t, struct user_regs_struct *r) {
   long call = r->orig_rax;
   struct itimerspec wanted = {0};
+  struct thread *process = find_thread(t->process);
   if (call == SYS_alarm || call == SYS_setitimer || call == SYS_getitimer) emulate_alarm(t, r);
   else if (call == SYS_timerfd_settime) note_timer_file(t, r);
-  else if (t->is_of_server) return;
-  else if (call == SYS_setsockopt) t->reads_with_timeout |= r->rsi == SOL_SOCKET;
-  else if (call == SYS_io_uring_enter) note_obstacle(t, "waits with io_uring");
-  else if (call == SYS_futex_waitv) note_obstacle(t, "waits with futex_waitv");
+  else if (t->is_of_server || !process) return;
+  else if (call == SYS_setsockopt && r->rsi == SOL_SOCKET) {
+    EACH_THREAD(other) other->reads_with_timeout |= other->process == t->process;
+  } else if (call == SYS_io_uring_enter) process->unknown_wait = "waits with io_uring";
+  else if (call == SYS_futex_waitv) process->unknown_wait = "waits with futex_waitv";
   // Ruby sets short POSIX timers to deliver its signals.
   else if (call == SYS_timer_settime && read_memory(t, r->rdx, &wanted, sizeof wanted) && wanted.it_value.tv_sec > 0)
-    note_obstacle(t, "waits with timer_settime");
+    process->unknown_wait = "waits with timer_settime";
 }

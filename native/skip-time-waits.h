@@ -33,7 +33,7 @@ static int64_t read_timeout(const struct thread *t) {
     int file = borrow_file(t->process, t->wait_argument);
     getsockopt(file, SOL_SOCKET, SO_RCVTIMEO, &time, &(socklen_t){sizeof time});
     close(file);
-  } else read_memory(t, t->wait_argument, &time, sizeof time);
+  } else if (!read_memory(t, t->wait_argument, &time, sizeof time) && errno == EPERM) note_obstacle(t, "does not let its memory be read");
   if (t->wait->unit != TIMESPEC) time.tv_nsec *= 1000;
   return time.tv_sec < 0 || nanoseconds_of(time) == 0 ? -1 : nanoseconds_of(time);
 }
@@ -55,7 +55,15 @@ static void note_wait(struct thread *t, const struct wait_call *wait, const stru
 static void clear_results(const struct thread *t, const struct user_regs_struct *r) {
   static const char zeros[1 << 17];
   int is_select = t->wait->number == SYS_select || t->wait->number == SYS_pselect6;
-  size_t set_size = ((size_t)(int)r->rdi + 63) / 64 * 8;
+  size_t count = is_select ? (unsigned)r->rdi : 0;
+  if (count > FD_SETSIZE) {
+    // The kernel reads no further than its table of files goes.
+    char status[1024];
+    read_proc(t->id, "status", status, sizeof status);
+    size_t table_size = number_after(status, "\nFDSize:");
+    if (table_size < count) count = table_size;
+  }
+  size_t set_size = (count + 63) / 64 * 8;
   for (int i = 1; is_select && i <= 3 && set_size <= sizeof zeros; i++) write_memory(t, argument(r, i), zeros, set_size);
   if (is_select || t->wait->number == SYS_ppoll) write_memory(t, t->wait_argument, zeros, sizeof(struct timespec));
 }
@@ -72,6 +80,24 @@ static void end_wait(struct thread *t, struct user_regs_struct *r) {
     t->wait = NULL;
   } else if (error == EINTR) r->rax = -ERESTARTNOHAND;
   ptrace(PTRACE_SETREGS, t->id, 0, r);
+}
+
+/* Called before a signal is delivered. A traced thread is also woken by signals that it ignores, which must not end or restart its wait. */
+static void resume_wait(struct thread *t, struct user_regs_struct *r) {
+  long error = -r->rax, call = r->orig_rax;
+  if (!find_wait(call) || !(error == EINTR || (error >= ERESTARTSYS && error <= ERESTART_RESTARTBLOCK))) return;
+  if (error == EINTR) {
+    r->rax = -ERESTARTNOHAND;
+    ptrace(PTRACE_SETREGS, t->id, 0, r);
+  }
+  if (!t->wait || t->wait->number != call || argument(r, t->wait->timeout_argument) != t->wait_argument || t->deadline == NEVER) return;
+  // The kernel has stored the real time that is left.
+  int64_t time = now();
+  struct timespec left = timespec_of(t->deadline > time + 1000 ? t->deadline - time : 1000);
+  if (call == SYS_select) left.tv_nsec /= 1000;
+  if (call == SYS_select || call == SYS_pselect6 || call == SYS_ppoll) write_memory(t, t->wait_argument, &left, sizeof left);
+  if (call == SYS_nanosleep) write_memory(t, r->rsi, &left, sizeof left);
+  if (call == SYS_clock_nanosleep && !(r->rsi & TIMER_ABSTIME)) write_memory(t, r->r10, &left, sizeof left);
 }
 
 #define LOAD(field) (struct sock_filter) BPF_STMT(BPF_LD | BPF_W | BPF_ABS, offsetof(struct seccomp_data, field))

@@ -101,13 +101,15 @@ static void handle_stop(pid_t id, int status) {
   t->is_stopped = event == PTRACE_EVENT_STOP && signal != SIGTRAP;
   if (event == PTRACE_EVENT_EXEC) {
     t->reads_with_timeout = 0;
+    t->unknown_wait = NULL;
     install_clock(t, 1);
-  } else if ((event || is_system_call) && ptrace(PTRACE_GETREGS, id, 0, &registers) == 0) {
+  } else if (ptrace(PTRACE_GETREGS, id, 0, &registers) == 0) {
     const struct wait_call *wait = find_wait(registers.orig_rax);
     if (is_system_call) handle_system_call(t, &registers);
     else if (event == PTRACE_EVENT_SECCOMP && wait) note_wait(t, wait, &registers);
     else if (event == PTRACE_EVENT_SECCOMP) note_timer(t, &registers);
     else if (event == PTRACE_EVENT_STOP) end_wait(t, &registers);
+    else if (event == 0) resume_wait(t, &registers);
   }
   int sees_all_calls = t->reads_with_timeout || t->is_interrupted || (!t->is_of_server && t->has_children && lead.date >= LEAST_FILE_LEAD);
   ptrace(t->is_stopped ? PTRACE_LISTEN : sees_all_calls ? PTRACE_SYSCALL : PTRACE_CONT, id, 0, event || is_system_call ? 0 : signal);
@@ -136,7 +138,7 @@ static int64_t end_due_waits(int64_t limit) {
     if (t->deadline > time) limit = t->deadline - time;
     else {
       t->deadline = NEVER;
-      t->is_interrupted = ptrace(PTRACE_INTERRUPT, t->id, 0, 0) == 0;
+      t->is_interrupted = may_be_in_call(t, t->wait->number) && ptrace(PTRACE_INTERRUPT, t->id, 0, 0) == 0;
     }
   }
   return limit;
@@ -206,6 +208,7 @@ static int obey(void) {
   double most_ms, grain_ms;
   if (read(0, line, sizeof line - 1) <= 0) return 0;
   if (sscanf(line, "step %lf %lf", &most_ms, &grain_ms) == 2) {
+    EACH_PROCESS(t) if (t->unknown_wait) note_obstacle(t, t->unknown_wait);
     if (!obstacle[0] && rest_at_answer >= 0 && measure_rest() == rest_at_answer) step(most_ms * MS, grain_ms * MS);
     rest_at_answer = await_rest();
   } else set_date_back();

@@ -43,7 +43,10 @@ require('node:http').createServer(async (_, response) => { const client = await 
   for (;;) try { await client.beginTransaction(); ${body} ${WRITE} await client.commit(); break; }
   catch (error) { if (error.code !== 'ER_LOCK_DEADLOCK') throw error; await client.rollback(); }
   client.release(); ${after} response.end(); }).listen(process.env.PORT);`,
-    mongodb: (body: string, after: string) => `const client = new (${requireOf('mongodb')}.MongoClient)(process.env.MONGODB_URL);
+    mongodb: (
+      body: string,
+      after: string,
+    ) => `const client = new (${requireOf('mongodb')}.MongoClient)(process.env.MONGODB_URL, { serverApi: '1' });
 require('node:http').createServer(async (_, response) => { await client.withSession((session) => session.withTransaction(async () => {
   await client.db().collection('sales').insertOne({ item: 'lamp' }, { session }); ${body} })); ${after} response.end(); }).listen(process.env.PORT);`,
   };

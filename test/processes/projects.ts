@@ -26,7 +26,7 @@ export const programIn = (folder: string, definition: object, isFenced = true): 
   realProgramOf(definition, 'program.mjs', pathToFileURL(join(folder, 'program.mjs')), { isFenced });
 
 export const search = (program: RealProgram, options: Partial<SearchOptions> = {}): Promise<RealResult> =>
-  searchProcesses(program, { isFenced: true, keepGoing: true, interruptions: [], ...options });
+  searchProcesses(program, { isFenced: true, skipsTime: true, keepGoing: true, interruptions: [], ...options });
 
 /** A service of Node.js. `handler` is the body of an async function with `request`, `response` and `sql`, and begins on line 4. */
 export const service = (

@@ -20,7 +20,7 @@ export function searchWithSkipping(
 ): Promise<RealResult> {
   const hosts = { 'http://bank.example': () => Response.json({}) };
   const interruptions = faultsAskedBy(allProgramFaults).filter((name) => name !== 'lag');
-  return search(programIn(writeProject(files), { ...shop, hosts, ...definition }), { skipsTime: true, interruptions, ...options });
+  return search(programIn(writeProject(files), { ...shop, hosts, ...definition }), { interruptions, ...options });
 }
 
 /** The findings with their causes, the gaps, and what was left. */

@@ -37,6 +37,7 @@ export function circumstancesOf({ experiment, outcome }: Trial): Omit<Circumstan
   return {
     isDisturbed: effect === 'interrupts' || (calls.length > 1 && outcome.heldMs > SHORTEST_STALL_MS) || outcome.crashes.length > 0,
     losesNoAnswer,
+    hasTwoHolders: outcome.stall === 'resumed' && calls.length > 1,
     isFenced: isFenced(outcome),
     isRetried: outcome.answers.length > calls.length,
     isRedelivered: effect === 'repeats',

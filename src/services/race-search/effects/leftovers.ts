@@ -15,6 +15,8 @@ export interface Circumstances {
   readonly isDisturbed: boolean;
   /** The service has got the answer to each of its calls, or was still waiting for it. */
   readonly losesNoAnswer?: boolean;
+  /** A call has run while the holder of an expired lock was still at work, so the lock has not kept their outside calls apart. */
+  readonly hasTwoHolders?: boolean;
   /** The holder of an expired lease has written nothing after its outside call. */
   readonly isFenced?: boolean;
   /** The client has repeated its operation. */
@@ -130,6 +132,7 @@ export function excusedLines({ extra, missing, expected }: Difference, circumsta
   const isReplaced = ({ fact }: Line): boolean => extra.some((other) => other.fact.kind !== 'deleted' && other.fact.place === fact.place);
   const isRepeatedCall = ({ fact: { kind, title }, text }: Line): boolean =>
     isDisturbed &&
+    !circumstances.hasTwoHolders &&
     kind === 'called' &&
     expected.some((line) => line.text === text) &&
     ((!circumstances.losesNoAnswer && EXCUSES['repeated-notification'].words.call.test(title) && excuses.allows('repeated-notification')) ||

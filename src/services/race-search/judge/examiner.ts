@@ -50,6 +50,9 @@ export function* verdictOf(knowledge: Knowledge, trial: Trial, needsFreshRuns = 
   return doubts.length > 0 ? doubts : [{ ...strict, excuse: guesses[0] as ExcuseId }];
 }
 
+/** With skipped time on real processes, damage is also given the time of a lease or sweeper of a quarter of an hour. */
+export const SLOWEST_SWEEP_MS = 970_000;
+
 const NEEDS_USED_PROCESSES =
   'which came only on processes that had served other experiments: if it needs a setting in memory, set that in `prepare`';
 
@@ -94,17 +97,22 @@ export class Examiner {
     const { schedule, settleMs, calls } = experiment;
     const { quietMs, longWaitMs, recoveryMs } = this.#knowledge.timing;
     const hasBackgroundWork = hasPeriodicWork || calls.some((call) => call.settleMs > quietMs);
+    const skipsTime = this.#knowledge.isRealTime === true && this.#knowledge.abilities.includes('stall');
     const withLongerWait = faultOf(experiment)?.withLongerWait;
     const settled = hasBackgroundWork && calls.length > 0 ? [{ ...experiment, settleMs: settleMs + longWaitMs }] : [];
     const later = withLongerWait
-      ? [longWaitMs, recoveryMs].map((ms) => ({ ...experiment, schedule: withLongerWait(schedule, ms) }))
+      ? [longWaitMs, recoveryMs, ...(skipsTime && suspicion.excuse === undefined ? [SLOWEST_SWEEP_MS] : [])].map((ms) => ({
+          ...experiment,
+          schedule: withLongerWait(schedule, ms),
+        }))
       : settled;
     const lasts = (objection: Objection): boolean => isOfData(objection) && [undefined, suspicion.excuse].includes(objection.excuse);
     const isCostly = this.#knowledge.isRealTime === true && withLongerWait !== undefined;
     const label = labelOfExperiment(experiment);
-    // No wait takes a call back.
-    for (const each of isOfData(suspicion) && !(isCostly && hasFurtherCall(suspicion)) ? later : []) {
-      const isLongest = isCostly && each === later.at(-1) && !this.#knowledge.abilities.includes('stall');
+    // No wait takes a call back. After a stall, the leases have expired already.
+    const waits = isCostly && hasFurtherCall(suspicion) ? [] : suspicion.trial.outcome.stall === 'resumed' ? later.slice(0, 1) : later;
+    for (const each of isOfData(suspicion) ? waits : []) {
+      const isLongest = isCostly && each === later.at(-1) && !skipsTime;
       if (isLongest && this.#mendedLate.has(label)) {
         this.limits.add(`whether ${label} mends every interruption, as it has mended the first within ${recoveryMs / 1000} s`);
         return [];

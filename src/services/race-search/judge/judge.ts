@@ -412,9 +412,11 @@ export class Judge {
       const countIn = (lines: readonly Line[]): number => lines.filter(({ fact }) => fact.kind === 'called').length;
       return objection.kind === 'effects' && countIn(objection.difference.extra) > countIn(objection.difference.missing);
     };
+    const repeatsAfterStall = (): boolean =>
+      trial.outcome.stall === 'resumed' && this.#candidates.every(({ difference }) => repeatedLinesOf(difference).length > 0);
     if (hasBackgroundWork) this.#isRacy = (order) => hasOverlappingJobs(order, solos);
     const byGuess = (): Trial | undefined =>
-      this.#racyMatch !== undefined && !losesUpdate() && !callsMore() && this.#excuses.allows('overlapping-jobs')
+      this.#racyMatch !== undefined && !losesUpdate() && !callsMore() && !repeatsAfterStall() && this.#excuses.allows('overlapping-jobs')
         ? this.#explainBy(this.#racyMatch)
         : undefined;
     const match = (yield* this.#try(whole)) ?? (yield* this.#try(retimed)) ?? byGuess() ?? (yield* this.#matchWithoutLog(solos));

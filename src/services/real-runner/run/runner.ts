@@ -173,7 +173,8 @@ export class RealRunner implements Runner {
   async #reply({ experiment, processes }: ExperimentRequest): Promise<ExperimentReply> {
     try {
       if (experiment.patch !== undefined) await this.#usePatch(experiment.patch);
-      if (this.#time.needsNewProcesses(experiment)) this.#demandRestart();
+      // Timers count from the start of their process.
+      if (experiment.schedule.kind === 'periodic') this.#demandRestart();
       const reply = await this.#carryOut(experiment, processes);
       if (processes === 'any' || processes === 'traced')
         await this.#time.checkDate(experiment, reply.outcome, async (restarts) => {

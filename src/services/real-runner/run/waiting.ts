@@ -86,17 +86,17 @@ export class Waiting {
     return ms >= this.shortestSkipMs && this.#deployment.clock.obstacle === null;
   }
 
-  /** Takes one step of the clock, unless Lightcone owes the services an answer. Resolves with the time that was skipped. */
+  /** Takes one step of the clock, unless Lightcone owes the services an answer. Resolves with the time that has passed for them. */
   async #skip(mostMs: number, grainMs: number): Promise<number> {
     const { tap, clock, servers } = this.#deployment;
-    const { leadMs } = clock;
+    const { nowMs } = clock;
     const sleepsInStore = ({ peer, isDelayed, askedMs }: Link): boolean =>
       (isEmbedded(peer) || servers.has(peer as DatabaseName)) && !isDelayed && performance.now() - askedMs > SHORTEST_SLEEPING_STATEMENT_MS;
     if (tap.incompleteCallCount > 0 || !tap.awaitingLinks.every(sleepsInStore)) await this.#tick(1);
     else await clock.step(mostMs, grainMs).finally(() => this.#signal.throwIfAborted());
     // What the services have sent is accepted in one turn, and read in the next.
     for (let turns = 3; turns > 0; turns--) await nextTurn();
-    return clock.leadMs - leadMs;
+    return clock.nowMs - nowMs;
   }
 
   #busyThreads(): readonly string[] {
@@ -199,7 +199,9 @@ export class Waiting {
       if (isCoarse && performance.now() - realStartMs > LONGEST_COARSE_WAIT_MS) break;
       if (this.#maySkip(ms) && leftMs > 2) {
         const { mostMs, grainMs } = pace.next(tap.control.steps, clock.nowMs - startMs, clock.dateMs);
-        if ((await this.#skip(Math.min(leftMs, mostMs), grainMs)) > 0) steppedMs = performance.now();
+        const { leadMs } = clock;
+        await this.#skip(Math.min(leftMs, mostMs), grainMs);
+        if (clock.leadMs > leadMs) steppedMs = performance.now();
         else if (performance.now() - steppedMs > LONGEST_UNREST_MS && leftMs > this.longestRealMs)
           clock.obstacle ??= `the services have not all slept at once for ${LONGEST_UNREST_MS / 1000} s`;
       } else if (leftMs > this.longestRealMs) {

@@ -11,9 +11,7 @@ import { hasEffect } from '../../steps/index.ts';
 import type { Session } from '../run/session.ts';
 
 /** After a greater lead of the date, the services are restarted. */
-const LONGEST_KEPT_LEAD_MS = 60_000;
-/** They are also restarted before a wait for a sweeper, if they have seen a date that is this far ahead. */
-const LONGEST_LEAD_BEFORE_SWEEP_MS = 4000;
+const LONGEST_KEPT_LEAD_MS = 100_000;
 /** If time turns out not to be skippable, a wait for a sweeper is still finished in real time. */
 const LONGEST_REAL_WAIT_MS = 120_000;
 /** If the services cannot have their date set back, only a wait of this length is worth a restart. */
@@ -38,19 +36,8 @@ export class ExperimentTime {
   /** In the latest experiment, a service has taken a step while the date was ahead. */
   #hasWorkedAhead = false;
 
-  /** The latest date that the running processes have seen. */
-  #latestDateMs = 0;
-
   constructor(session: Session) {
     this.#session = session;
-  }
-
-  /** Call before `run`, and restart all services if it is true. Timers count from their start, and a sweeper may remember a later date. */
-  needsNewProcesses({ schedule }: Experiment): boolean {
-    const hasSeenLead = this.#latestDateMs - Date.now() > LONGEST_LEAD_BEFORE_SWEEP_MS;
-    const isNeeded = schedule.kind === 'periodic' || (schedule.kind === 'retry' && schedule.waitMs > LONGEST_KEPT_LEAD_MS && hasSeenLead);
-    if (isNeeded) this.#latestDateMs = 0;
-    return isNeeded;
   }
 
   /** An experiment whose wait was cut off counts as one whose step never came. */
@@ -69,9 +56,17 @@ export class ExperimentTime {
       return { outcome: waiting.cutOffCount > cutOffCount ? { ...outcome, hit: null } : outcome, needsRestart };
     } finally {
       waiting.shortestSkipMs = waiting.longestRealMs = Number.POSITIVE_INFINITY;
-      this.#latestDateMs = clock.dateLeadMs > LONGEST_KEPT_LEAD_MS ? 0 : Math.max(this.#latestDateMs, clock.dateMs);
-      if (clock.dateLeadMs > 0) await clock.setDateBack();
+      if (clock.dateLeadMs > 0) await this.#setDateBack();
     }
+  }
+
+  /** A worker would otherwise reach its own timeout while its server still waits. */
+  async #setDateBack(): Promise<void> {
+    const { clock, servers, tap } = this.#session.deployment;
+    await clock.setDateBack();
+    const expiring = [...tap.routine.learnt.polls.values()].filter(({ step }) => step.kind === 'job' && step.isEmpty);
+    const verbs = new Set(expiring.flatMap(({ step }) => step.verb ?? []));
+    if (verbs.size > 0 && !this.#session.signal.aborted) for (const server of servers.values()) await server.endBlocking?.(verbs);
   }
 
   /** Call after `run`. `repeat` runs the experiment again, if asked on new processes, where a rare timer is unlikely to come again. */

@@ -23,6 +23,8 @@ const WAITS = {
     'timerfd_settime(timer, 0, &(struct itimerspec){{S / 2}, {S / 2}}, 0); read(timer, &count, 8); read(timer, &count, 8)',
   SO_RCVTIMEO:
     'setsockopt(pair[0], SOL_SOCKET, SO_RCVTIMEO, &limit, sizeof limit); if (read(pair[0], &count, 1) >= 0 || errno != EAGAIN) return 1',
+  'a select that an ignored signal interrupts': 'if (fork() == 0) _exit(sleep(S / 2)); select(0, 0, 0, 0, &limit)',
+  'a sleep that goes on after a handler': 'alarm(S / 2); while (nanosleep(&span, &span) != 0);',
   'a child process': 'if (fork() == 0) _exit(sleep(S)); wait(0)',
   'a master that reads a file time':
     'int file = fileno(tmpfile()); if (fork() == 0) _exit(sleep(S) + fchmod(file, 1)); sleep(S / 2); wait(0); struct stat info; fstat(file, &info); if (time(0) - info.st_ctime > 60) return 1',

@@ -3,8 +3,9 @@ import type { FailTransaction } from '../../shared/failed-transaction.ts';
 import { encodeCommand, MongodbMessages } from './messages.ts';
 
 export const failMongodbTransaction: FailTransaction = async (request, _, { exchange }) => {
-  const { lsid, txnNumber } = new MongodbMessages().add(Buffer.concat(request))[0]?.body ?? {};
+  const { lsid, txnNumber, apiVersion, apiStrict, apiDeprecationErrors } = new MongodbMessages().add(Buffer.concat(request))[0]?.body ?? {};
   const abort = { abortTransaction: 1, lsid, txnNumber: BigInt(String(txnNumber)), autocommit: false, $db: 'admin' };
-  await exchange([encodeCommand(abort)], () => true);
+  // The server refuses a command whose API parameters differ from those of its transaction.
+  await exchange([encodeCommand({ ...abort, apiVersion, apiStrict, apiDeprecationErrors })], () => true);
   return exchange(request, () => true);
 };

@@ -47,7 +47,8 @@ const USUAL_SETTINGS: Settings = {
   innodb_buffer_pool_load_at_startup: 0,
   sync_binlog: 0,
 };
-const MARIADB_SETTINGS: Settings = { innodb_log_file_size: '32M', loose_debug_no_sync: 1 };
+/** After the date was set back, MariaDB starts no further threads for a while. A purge that waited for them would keep its tables locked. */
+const MARIADB_SETTINGS: Settings = { innodb_purge_threads: 1, innodb_log_file_size: '32M', loose_debug_no_sync: 1 };
 const MYSQL_SETTINGS: Settings = { loose_innodb_redo_log_capacity: '32M', loose_mysqlx: 'OFF' };
 const { log_bin_compress: _onlyInMariadb, ...MYSQL_BINLOG_SETTINGS } = BINLOG_SETTINGS;
 

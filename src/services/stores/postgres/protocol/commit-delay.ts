@@ -13,7 +13,7 @@ const encode = (type: string, body = ''): Buffer => postgresMessage(type, Buffer
 const isError = (message: Buffer): boolean => typeOf(message) === 'E';
 
 /** Parse, Bind, Describe and Execute, without parameters and with all rows as text. */
-const encodeStatement = (sql: string, name = ''): readonly Buffer[] => [
+export const encodeStatement = (sql: string, name = ''): readonly Buffer[] => [
   encode('P', `${name}\0${sql}\0\0\0`),
   encode('B', `${name}\0${name}\0\0\0\0\0\0\0`),
   encode('D', `P${name}\0`),

@@ -1,11 +1,15 @@
 /** The server raises the error itself, which aborts the transaction. A COMMIT that fails also ends its transaction. */
 import type { FailTransaction } from '../../shared/failed-transaction.ts';
+import { encodeStatement } from './commit-delay.ts';
 import { query, typeOf } from './messages.ts';
 
 const RAISE = "DO $$BEGIN RAISE serialization_failure USING MESSAGE = 'could not serialize access due to concurrent update'; END$$";
 const isReady = (message: Buffer): boolean => typeOf(message) === 'Z';
 
-export const failPostgresTransaction: FailTransaction = async (_, isCommit, { exchange }) => {
+export const failPostgresTransaction: FailTransaction = async (request, isCommit, { exchange }) => {
+  // After a Flush, only the error comes. The client's own Sync gets the ReadyForQuery.
+  if (typeOf(request.at(-1) as Buffer) === 'H')
+    return (await exchange([...encodeStatement(RAISE), request.at(-1) as Buffer], (message) => typeOf(message) === 'E')).slice(-1);
   const answer = await exchange([query(RAISE)], isReady);
   return isCommit ? answer.with(-1, (await exchange([query('ROLLBACK')], isReady)).at(-1) as Buffer) : answer;
 };

@@ -53,6 +53,10 @@ export const openRedisServer: OpenServer = async (database, keeper) => {
     redis: (words) => queryRedis(address, words),
     // A command such as BLPOP waits for data, and not for a lock.
     countLockWaits: async () => 0,
+    async endBlocking(verbs): Promise<void> {
+      for (const [, id = '', verb = ''] of String(await ask('CLIENT', 'LIST')).matchAll(/^id=(\d+) .* flags=\w*b\w* .* cmd=(\w+)/gm))
+        if (verbs.has(verb.toUpperCase())) await ask('CLIENT', 'UNBLOCK', id);
+    },
     openStores: async () => [await openRealStore(async () => [await openRedisStore(address)])],
     async save(saved): Promise<SavedServer | null> {
       if (firstState === null || (await describeVolatileState(ask)) !== firstState || 'dir' in settings) return null;
