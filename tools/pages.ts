@@ -69,7 +69,7 @@ export const pages: { readonly [path: string]: (before: string) => string } = {
   'docs/guides/stores-without-a-leader.md': (before) => between(before, 'levels', levelTable()),
   'docs/reference/search-time.md': (before) => between(before, 'limits', searchLimitTable()),
   'docs/reference/serial-differences.md': (before) => between(before, 'excuses', excuseTable()),
-  'docs/testing/drills.md': (before) => between(before, 'drills', drillTableText()),
+  'test/drills.md': (before) => between(before, 'drills', drillTableText()),
   'docs/testing/real-systems.md': (before) => between(before, 'proofs', proofTable()),
   'docs/reference/modules.md': (before) => between(before, 'modules', moduleList()),
 };
