@@ -1,16 +1,16 @@
 /*
- * The time that the processes see. Every runtime reads it through the vDSO, Go and static programs too. So the symbols of the vDSO are
- * redirected to stubs at its unused end, which call the kernel's code and add the lead.
+ * The clock that traced processes see: real time plus an offset, called the lead. Every runtime reads the time through the vDSO, even
+ * Go and static programs. So the vDSO's symbols are redirected to stubs in its unused tail, which call the kernel's code and add the lead.
  */
 
 #define PAGE 4096
-/* File times come from a clock that ticks at least this often. */
+/* The kernel's clock for file timestamps ticks at least this often. */
 #define FILE_TIME_GRAIN (10 * MS)
 
-/* The last bytes of the vDSO. */
+/* The clock offsets in nanoseconds. Each process has a copy in the last bytes of its vDSO. */
 static struct lead {
   int64_t monotonic, date;
-  int64_t kernel_code; /* the distance from here to the kernel's clock_gettime */
+  int64_t kernel_code; /* the byte offset from that copy to the kernel's clock_gettime */
 } lead;
 
 #define INLINE static inline __attribute__((always_inline))
@@ -18,11 +18,11 @@ static struct lead {
 #define STUB static __attribute__((section("clock_stubs"), noinline))
 extern const char __start_clock_stubs[], __stop_clock_stubs[];
 
-INLINE int counts_cpu(clockid_t clock) { return clock < 0 || clock == CLOCK_PROCESS_CPUTIME_ID || clock == CLOCK_THREAD_CPUTIME_ID; }
+INLINE int is_cpu_clock(clockid_t clock) { return clock < 0 || clock == CLOCK_PROCESS_CPUTIME_ID || clock == CLOCK_THREAD_CPUTIME_ID; }
 
 INLINE int64_t lead_on(const volatile struct lead *source, clockid_t clock) {
   if (clock == CLOCK_REALTIME || clock == CLOCK_REALTIME_COARSE || clock == CLOCK_REALTIME_ALARM || clock == CLOCK_TAI) return source->date;
-  return counts_cpu(clock) ? 0 : source->monotonic;
+  return is_cpu_clock(clock) ? 0 : source->monotonic;
 }
 
 STUB int stub_clock_gettime(clockid_t clock, struct timespec *time) {
@@ -52,7 +52,9 @@ STUB time_t stub_time(time_t *result) {
   return time.tv_sec;
 }
 
-static int64_t nanoseconds_of(struct timespec time) { return (time.tv_sec < UINT32_MAX ? time.tv_sec : UINT32_MAX) * SECOND + time.tv_nsec; }
+static int64_t nanoseconds_of(struct timespec time) {
+  return (time.tv_sec < UINT32_MAX ? time.tv_sec : UINT32_MAX) * SECOND + time.tv_nsec;
+}
 static struct timespec timespec_of(int64_t time) { return (struct timespec){time / SECOND, time % SECOND}; }
 
 static int64_t real_time_on(clockid_t clock) {
@@ -67,7 +69,7 @@ static int64_t now(void) { return now_on(CLOCK_MONOTONIC); }
 static char image[8 * PAGE] __attribute__((aligned(16)));
 static size_t image_size;
 
-/* Fills `image` with the patched vDSO. Returns false if the kernel's own has no room. */
+/* Fills `image` with the patched vDSO. Returns false if the kernel's vDSO has no room for the stubs. */
 static int build_image(void) {
   const Elf64_Ehdr *original = (Elf64_Ehdr *)getauxval(AT_SYSINFO_EHDR);
   image_size = original ? (original->e_shoff + original->e_shnum * sizeof(Elf64_Shdr) + PAGE - 1) / PAGE * PAGE : 0;
@@ -95,8 +97,10 @@ static int build_image(void) {
   return lead.kernel_code != 0;
 }
 
-/* Like a debugger's breakpoint, this writes to a read-only page, of which the process gets its own copy. */
-static int publish_lead(const struct thread *t) { return pwrite(t->memory_file, &lead, sizeof lead, t->vdso + image_size - sizeof lead) >= 0; }
+/* Writes the offsets into the process's vDSO. As with a debugger's breakpoint, the read-only page is copied on write. */
+static int publish_lead(const struct thread *t) {
+  return pwrite(t->memory_file, &lead, sizeof lead, t->vdso + image_size - sizeof lead) >= 0;
+}
 
 /* Called after exec, and for a forked process, which has inherited the stubs. */
 static void install_clock(struct thread *t, int is_after_exec) {
@@ -109,10 +113,11 @@ static void install_clock(struct thread *t, int is_after_exec) {
   t->memory_file = t->vdso ? open_proc(t->id, "mem", O_WRONLY) : -1;
   int is_installed = (!is_after_exec || pwrite(t->memory_file, image, image_size, t->vdso) >= 0) && publish_lead(t);
   // A process that was killed in the meantime has no memory, and so no command line.
-  if (!is_installed && read_proc(t->id, "cmdline", entries, sizeof entries) > 0) note_obstacle(t, "does not let its clock be replaced");
+  if (!is_installed && read_proc(t->id, "cmdline", entries, sizeof entries) > 0)
+    note_obstacle(t, "does not allow its clock (vDSO) to be patched");
 }
 
-/* The steps since the date was last set back. */
+/* The clock steps since the date was last reset, for shifting file timestamps. */
 static struct step {
   int64_t real_date, lead;
 } *steps;
@@ -138,7 +143,7 @@ static void set_date_back(void) {
   announce_lead();
 }
 
-/* Adds the lead that the date had when the kernel stamped the file. A time in the future was set by a process, and has its lead. */
+/* Adds the date offset that applied when the kernel stamped the file. A future timestamp was set by a process, and already includes it. */
 static void shift_file_time(const struct thread *t, uint64_t address) {
   struct timespec stamp;
   if (!read_memory(t, address, &stamp, sizeof stamp)) return;
@@ -150,7 +155,7 @@ static void shift_file_time(const struct thread *t, uint64_t address) {
   write_memory(t, address, &stamp, sizeof stamp);
 }
 
-/* Called at the end of a system call. The master process of Gunicorn kills a worker whose heartbeat file looks old. */
+/* Shifts the timestamps that a `stat` call returns. Gunicorn's master kills a worker whose heartbeat file looks old. */
 static void shift_file_times(const struct thread *t, const struct user_regs_struct *r) {
   int is_extended = r->orig_rax == SYS_statx, is_plain = r->orig_rax == SYS_stat || r->orig_rax == SYS_lstat || r->orig_rax == SYS_fstat;
   uint64_t result = is_extended ? r->r8 : r->orig_rax == SYS_newfstatat ? r->rdx : is_plain ? r->rsi : 0;

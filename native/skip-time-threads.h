@@ -9,19 +9,19 @@ struct wait_call;
 static struct thread {
   pid_t id, process;
   int stat_file;
-  int is_of_server;
-  int is_of_runtime;  /* The short waits of such a thread, and those of a server, are housekeeping. */
+  int in_server;
+  int is_jvm_thread;  /* A JVM housekeeping thread. Its short waits may end late, like those of a server. */
   int is_stopped;     /* by a signal such as SIGSTOP */
   int is_interrupted; /* by the supervisor, which has yet to see its stop */
-  /* The latest wait, which may be over. `deadline` is on the skipped monotonic clock. */
+  /* The thread's latest wait, which may already have ended. `deadline` is on the skipped monotonic clock. */
   const struct wait_call *wait;
   uint64_t wait_argument;
   int64_t deadline, length;
   int is_late; /* The kernel would end the wait after `deadline`. */
   int reads_with_timeout; /* Its process has set SO_RCVTIMEO. */
-  /* Only in the first thread of a process: */
+  /* Set only in the main thread of a process: */
   int has_children, memory_file;
-  const char *unknown_wait; /* completes "the process NAME ..." */
+  const char *unsupported_wait; /* an unsupported wait, worded to follow "the process NAME" */
   uint64_t vdso;
   int64_t alarm, alarm_length, alarm_interval;
 } *threads;
@@ -76,7 +76,7 @@ static void write_memory(const struct thread *t, uint64_t address, const void *b
 }
 
 /* Returns a copy of a process's file descriptor, or -1. */
-static int borrow_file(pid_t process, int number) {
+static int copy_descriptor(pid_t process, int number) {
   int handle = syscall(SYS_pidfd_open, process, 0);
   int file = syscall(SYS_pidfd_getfd, handle, number, 0);
   close(handle);
@@ -98,11 +98,11 @@ static struct thread *add_thread(pid_t id) {
   struct thread *origin = find_thread(process == id ? number_after(status, "\nPPid:") : process);
   if (origin && process == id) origin->has_children = 1;
   struct thread *t = &threads[thread_count++];
-  *t = (struct thread){.id = id, .process = process, .is_of_server = origin && origin->is_of_server, .deadline = NEVER, .alarm = NEVER};
+  *t = (struct thread){.id = id, .process = process, .in_server = origin && origin->in_server, .deadline = NEVER, .alarm = NEVER};
   t->reads_with_timeout = origin && origin->reads_with_timeout;
   t->stat_file = open_proc(id, "stat", O_RDONLY);
   t->memory_file = -1;
-  if (t->stat_file < 0 && errno == EMFILE) strcpy(obstacle, "the services have more threads than `ulimit -n` allows files");
+  if (t->stat_file < 0 && errno == EMFILE) strcpy(obstacle, "the services have more threads than the open file limit (`ulimit -n`)");
   return t;
 }
 
@@ -117,8 +117,8 @@ static void remove_thread(struct thread *t) {
 static int is_busy(struct thread *t) {
   char text[64] = {0};
   char *name_end = pread(t->stat_file, text, sizeof text - 1, 0) > 0 ? strrchr(text, ')') : NULL;
-  // The JVM would otherwise cause twenty steps in each second.
-  t->is_of_runtime = strstr(text, "(VM ") || strstr(text, "(G1 ") || strstr(text, "(Monitor Defl");
+  // The JVM's housekeeping threads would otherwise force twenty clock steps per second.
+  t->is_jvm_thread = strstr(text, "(VM ") || strstr(text, "(G1 ") || strstr(text, "(Monitor Defl");
   return name_end && name_end[2] && strchr(t->is_stopped ? "RD" : "RDt", name_end[2]);
 }
 
@@ -133,10 +133,10 @@ static int64_t total_cpu_time(void) {
 }
 
 /*
- * Returns the CPU time of all processes if they all sleep, and otherwise -1. A thread may wake another that was already seen asleep,
- * but not without using CPU time.
+ * Returns the CPU time of all processes if they all sleep, and otherwise -1. The CPU time is read before and after the scan,
+ * because a thread may wake another thread that the scan has already seen asleep.
  */
-static int64_t measure_rest(void) {
+static int64_t cpu_time_if_idle(void) {
   static int latest_busy;
   if (latest_busy < thread_count && is_busy(&threads[latest_busy])) return -1;
   int64_t before = total_cpu_time();

@@ -1,4 +1,4 @@
-/* Timers, which expire while a thread does something else. The supervisor keeps the alarms itself, and sets each timerfd anew after a step. */
+/* Asynchronous timers. The supervisor emulates alarms, and rearms each timerfd after a clock step. */
 
 static struct timer_file {
   pid_t process;
@@ -8,8 +8,8 @@ static struct timer_file {
 static int timer_file_count;
 #define EACH_TIMER_FILE(f) for (struct timer_file *f = timer_files; f < timer_files + timer_file_count; f++)
 
-/* The kernel does not run the call. */
-static void answer_call(const struct thread *t, struct user_regs_struct *r, long result) {
+/* Makes the system call return `result` without running in the kernel. */
+static void skip_system_call(const struct thread *t, struct user_regs_struct *r, long result) {
   r->orig_rax = -1;
   r->rax = result;
   ptrace(PTRACE_SETREGS, t->id, 0, r);
@@ -18,7 +18,7 @@ static void answer_call(const struct thread *t, struct user_regs_struct *r, long
 static int64_t nanoseconds_in(struct timeval time) { return nanoseconds_of((struct timespec){time.tv_sec, time.tv_usec * 1000}); }
 static struct timeval timeval_of(int64_t time) { return (struct timeval){time / SECOND, time % SECOND / 1000}; }
 
-/* Carries out `alarm`, and `setitimer` and `getitimer` for real time. */
+/* Emulates `alarm`, and `setitimer` and `getitimer` with ITIMER_REAL. */
 static void emulate_alarm(const struct thread *t, struct user_regs_struct *r) {
   struct thread *process = find_thread(t->process);
   int is_alarm = r->orig_rax == SYS_alarm, only_reads = r->orig_rax == SYS_getitimer;
@@ -33,21 +33,21 @@ static void emulate_alarm(const struct thread *t, struct user_regs_struct *r) {
     process->alarm = process->alarm_length > 0 ? time + process->alarm_length : NEVER;
     process->alarm_interval = nanoseconds_in(wanted.it_interval);
   }
-  answer_call(t, r, is_alarm ? (left + SECOND - 1) / SECOND : 0);
+  skip_system_call(t, r, is_alarm ? (left + SECOND - 1) / SECOND : 0);
 }
 
-static void ring_alarm(struct thread *process) {
+static void fire_alarm(struct thread *process) {
   process->alarm_length = process->alarm_interval;
   process->alarm = process->alarm_interval > 0 ? now() + process->alarm_interval : NEVER;
   kill(process->id, SIGALRM);
 }
 
-/* Registers the timerfd. An absolute time includes the lead, so the supervisor sets that timer itself. */
+/* Registers the timerfd. An absolute deadline includes the clock offset, so the supervisor arms such a timer with a relative time. */
 static void note_timer_file(const struct thread *t, struct user_regs_struct *r) {
-  int is_known = 0, file = borrow_file(t->process, r->rdi);
+  int is_known = 0, file = copy_descriptor(t->process, r->rdi);
   EACH_TIMER_FILE(f) is_known |= f->process == t->process && f->number == (int)r->rdi;
   int is_full = timer_file_count == sizeof timer_files / sizeof *timer_files;
-  if ((file < 0 && errno != EBADF) || (!is_known && is_full)) note_obstacle(t, "has a timerfd that cannot be moved");
+  if ((file < 0 && errno != EBADF) || (!is_known && is_full)) note_obstacle(t, "has a timerfd that cannot be adjusted");
   else if (!is_known) timer_files[timer_file_count++] = (struct timer_file){t->process, r->rdi, NEVER};
   struct itimerspec wanted, earlier;
   if (file >= 0 && r->rsi & TFD_TIMER_ABSTIME && read_memory(t, r->rdx, &wanted, sizeof wanted) && nanoseconds_of(wanted.it_value) > 0) {
@@ -58,7 +58,7 @@ static void note_timer_file(const struct thread *t, struct user_regs_struct *r) 
     wanted.it_value = timespec_of(left > 0 ? left : 1);
     if (timerfd_settime(file, 0, &wanted, &earlier) == 0) {
       write_memory(t, r->r10, &earlier, sizeof earlier);
-      answer_call(t, r, 0);
+      skip_system_call(t, r, 0);
     }
   }
   close(file);
@@ -69,7 +69,7 @@ static void read_timer_files(void) {
   for (int i = timer_file_count - 1; i >= 0; i--) {
     struct timer_file *f = &timer_files[i];
     struct itimerspec state;
-    int file = borrow_file(f->process, f->number);
+    int file = copy_descriptor(f->process, f->number);
     if (timerfd_gettime(file, &state) != 0) *f = timer_files[--timer_file_count];
     else if (nanoseconds_of(state.it_value) == 0 || poll(&(struct pollfd){file, POLLIN, 0}, 1, 0) != 0) f->deadline = NEVER;
     else f->deadline = now() + nanoseconds_of(state.it_value);
@@ -81,7 +81,7 @@ static void move_timer_files(void) {
   EACH_TIMER_FILE(f) {
     if (f->deadline == NEVER) continue;
     struct itimerspec state = {0};
-    int file = borrow_file(f->process, f->number);
+    int file = copy_descriptor(f->process, f->number);
     int64_t left = f->deadline - now();
     timerfd_gettime(file, &state);
     state.it_value = timespec_of(left > 0 ? left : 1);
@@ -90,19 +90,19 @@ static void move_timer_files(void) {
   }
 }
 
-/* Called at a stop for a call that is not in `WAITS`. */
+/* Handles a seccomp stop for a system call that is not in `WAITS`. */
 static void note_timer(struct thread *t, struct user_regs_struct *r) {
   long call = r->orig_rax;
   struct itimerspec wanted = {0};
   struct thread *process = find_thread(t->process);
   if (call == SYS_alarm || call == SYS_setitimer || call == SYS_getitimer) emulate_alarm(t, r);
   else if (call == SYS_timerfd_settime) note_timer_file(t, r);
-  else if (t->is_of_server || !process) return;
+  else if (t->in_server || !process) return;
   else if (call == SYS_setsockopt && r->rsi == SOL_SOCKET) {
     EACH_THREAD(other) other->reads_with_timeout |= other->process == t->process;
-  } else if (call == SYS_io_uring_enter) process->unknown_wait = "waits with io_uring";
-  else if (call == SYS_futex_waitv) process->unknown_wait = "waits with futex_waitv";
+  } else if (call == SYS_io_uring_enter) process->unsupported_wait = "waits with io_uring";
+  else if (call == SYS_futex_waitv) process->unsupported_wait = "waits with futex_waitv";
   // Ruby sets short POSIX timers to deliver its signals.
   else if (call == SYS_timer_settime && read_memory(t, r->rdx, &wanted, sizeof wanted) && wanted.it_value.tv_sec > 0)
-    process->unknown_wait = "waits with timer_settime";
+    process->unsupported_wait = "waits with timer_settime";
 }

@@ -30,10 +30,11 @@ static int64_t read_timeout(const struct thread *t) {
   if (t->wait->unit == MILLISECONDS) return (int)t->wait_argument * MS;
   struct timespec time = {0};
   if (t->wait->unit == SOCKET_OPTION) {
-    int file = borrow_file(t->process, t->wait_argument);
+    int file = copy_descriptor(t->process, t->wait_argument);
     getsockopt(file, SOL_SOCKET, SO_RCVTIMEO, &time, &(socklen_t){sizeof time});
     close(file);
-  } else if (!read_memory(t, t->wait_argument, &time, sizeof time) && errno == EPERM) note_obstacle(t, "does not let its memory be read");
+  } else if (!read_memory(t, t->wait_argument, &time, sizeof time) && errno == EPERM)
+    note_obstacle(t, "does not allow its memory to be read");
   if (t->wait->unit != TIMESPEC) time.tv_nsec *= 1000;
   return time.tv_sec < 0 || nanoseconds_of(time) == 0 ? -1 : nanoseconds_of(time);
 }
@@ -45,7 +46,7 @@ static void note_wait(struct thread *t, const struct wait_call *wait, const stru
   int is_absolute = is_sleep ? r->rsi & TIMER_ABSTIME : wait->number == SYS_futex && (r->rsi & 127) == FUTEX_WAIT_BITSET;
   clockid_t clock = is_sleep ? (clockid_t)r->rdi : is_absolute && r->rsi & FUTEX_CLOCK_REALTIME ? CLOCK_REALTIME : CLOCK_MONOTONIC;
   int64_t timeout = read_timeout(t);
-  if (timeout < 0 || counts_cpu(clock)) t->wait = NULL;
+  if (timeout < 0 || is_cpu_clock(clock)) t->wait = NULL;
   t->length = timeout - (is_absolute ? now_on(clock) : 0);
   t->deadline = t->wait ? now() + t->length : NEVER;
   t->is_late = is_absolute && lead_on(&lead, clock) > 0;
@@ -57,7 +58,7 @@ static void clear_results(const struct thread *t, const struct user_regs_struct 
   int is_select = t->wait->number == SYS_select || t->wait->number == SYS_pselect6;
   size_t count = is_select ? (unsigned)r->rdi : 0;
   if (count > FD_SETSIZE) {
-    // The kernel reads no further than its table of files goes.
+    // The kernel ignores descriptors beyond the size of the process's descriptor table.
     char status[1024];
     read_proc(t->id, "status", status, sizeof status);
     size_t table_size = number_after(status, "\nFDSize:");
@@ -68,7 +69,7 @@ static void clear_results(const struct thread *t, const struct user_regs_struct 
   if (is_select || t->wait->number == SYS_ppoll) write_memory(t, t->wait_argument, zeros, sizeof(struct timespec));
 }
 
-/* Called after an interruption. The noted wait times out if it is due, and any other system call goes on. */
+/* Called after PTRACE_INTERRUPT. Makes the recorded wait time out if it is due, and restarts any other system call. */
 static void end_wait(struct thread *t, struct user_regs_struct *r) {
   long error = -r->rax, call = r->orig_rax;
   t->is_interrupted = 0;
@@ -91,7 +92,7 @@ static void resume_wait(struct thread *t, struct user_regs_struct *r) {
     ptrace(PTRACE_SETREGS, t->id, 0, r);
   }
   if (!t->wait || t->wait->number != call || argument(r, t->wait->timeout_argument) != t->wait_argument || t->deadline == NEVER) return;
-  // The kernel has stored the real time that is left.
+  // The kernel has stored the remaining real time. Overwrite that value with the time left on the skipped clock.
   int64_t time = now();
   struct timespec left = timespec_of(t->deadline > time + 1000 ? t->deadline - time : 1000);
   if (call == SYS_select) left.tv_nsec /= 1000;
@@ -119,7 +120,7 @@ static int install_filter(void) {
   static const int TIMER_CALLS[] = {SYS_alarm, SYS_setitimer, SYS_getitimer, SYS_timerfd_settime, SYS_timer_settime};
   struct sock_filter code[200] = {
       LOAD(arch), JUMP(BPF_JEQ, AUDIT_ARCH_X86_64, 1, 0), RETURN(SECCOMP_RET_ALLOW), LOAD(nr),
-      // Only two operations of a futex have a timeout in that argument.
+      // Of the futex operations, only FUTEX_WAIT and FUTEX_WAIT_BITSET are traced. Others use the timeout argument differently.
       JUMP(BPF_JEQ, SYS_futex, 0, 6), LOAD(args[1]), BPF_STMT(BPF_ALU | BPF_AND | BPF_K, 127),
       JUMP(BPF_JEQ, FUTEX_WAIT, 2, 0), JUMP(BPF_JEQ, FUTEX_WAIT_BITSET, 1, 0), RETURN(SECCOMP_RET_ALLOW), LOAD(nr),
   }, *at = code + 11;

@@ -1,19 +1,20 @@
 /*
  * Runs unchanged programs on a clock that can be moved ahead. Linux on x86-64, without root.
  *
- *   skip-time                                   is the supervisor. It takes orders on its standard input.
+ *   skip-time                                   is the supervisor. It reads commands from its standard input.
  *   skip-time PID service|server COMMAND...     runs a command and its descendants under the supervisor PID. It keeps its process id.
- *   skip-time test                              checks, under a supervisor, that an hour passes for it.
+ *   skip-time test                              checks, under a supervisor, that an hour can be skipped.
  *
- * 1. At each exec, the supervisor patches the vDSO, so that the clocks show a lead (skip-time-clock.h).
+ * 1. At each exec, the supervisor patches the vDSO, so that the clocks run ahead by an offset, the "lead" (skip-time-clock.h).
  * 2. A seccomp filter stops a thread before a wait with a timeout, and the supervisor notes the deadline (-waits.h, -timers.h).
- * 3. The order "step MOST_MS GRAIN_MS" moves the clock to the next deadline, but only if no thread has run since the previous answer.
- *    So the caller has seen all that the threads have sent. Waits that are shorter than the grain may end late by that grain.
- * 4. The order "back" sets the date back to the real date. The monotonic clocks keep their lead.
+ * 3. The command "step MOST_MS GRAIN_MS" moves the clock to the next deadline, but only if no thread has run since the previous answer.
+ *    So the caller has seen everything that the threads have sent. Waits shorter than GRAIN_MS may end up to GRAIN_MS late.
+ * 4. The command "back" sets the date back to the real date. The monotonic clocks keep their lead.
  * 5. Each change of the clock is announced as "lead MONOTONIC_MS DATE_MS", before any thread sees it.
- * 6. Each order is answered with "done OBSTACLE", a step only when the threads sleep again or after a moment.
+ * 6. Each command is answered with "done OBSTACLE", where OBSTACLE says why time cannot be skipped and is normally empty.
+ *    The answer to "step" waits until the threads sleep again, for at most 50 ms.
  *
- * When its input closes, the supervisor serves the processes until they have ended. If it ends first, the kernel kills them.
+ * When its input closes, the supervisor serves the processes until they have ended. If the supervisor dies, the kernel kills them.
  */
 #define _GNU_SOURCE
 #include <elf.h>
@@ -62,16 +63,16 @@
 
 #define JOIN_SIGNAL SIGRTMIN
 #define HOUSEKEEPING_GRAIN SECOND
-#define LONGEST_UNREST (50 * MS)
+#define LONGEST_IDLE_WAIT (50 * MS)
 #define LONGEST_SHUTDOWN (30 * SECOND)
-/* From this lead of the date on, a service's master processes stop at each system call, so that their file times can be shifted. */
+/* Once the date is this far ahead, a service's parent processes stop at each system call, so that file timestamps can be shifted. */
 #define LEAST_FILE_LEAD (2 * SECOND)
 
 static int signals;
-/* While it is true, the waits of processes with children do not end. */
+/* While true, the supervisor does not end the waits of processes that have children. */
 static int defers_parents;
 
-static struct thread *thread_of(pid_t id) {
+static struct thread *find_or_add_thread(pid_t id) {
   struct thread *t = find_thread(id);
   if (t) return t;
   t = add_thread(id);
@@ -94,14 +95,14 @@ static void handle_stop(pid_t id, int status) {
   if (event >= PTRACE_EVENT_FORK && event <= PTRACE_EVENT_EXEC && ptrace(PTRACE_GETEVENTMSG, id, 0, &other) == 0 && (pid_t)other != id) {
     // The thread that calls exec takes the id of its process. A new thread may already have ended.
     if (event == PTRACE_EVENT_EXEC) remove_thread(find_thread(other));
-    else if (waitid(P_PID, other, &(siginfo_t){0}, WSTOPPED | WEXITED | WNOHANG | WNOWAIT | __WALL) == 0) thread_of(other);
+    else if (waitid(P_PID, other, &(siginfo_t){0}, WSTOPPED | WEXITED | WNOHANG | WNOWAIT | __WALL) == 0) find_or_add_thread(other);
   }
-  struct thread *t = thread_of(id);
+  struct thread *t = find_or_add_thread(id);
   struct user_regs_struct registers;
   t->is_stopped = event == PTRACE_EVENT_STOP && signal != SIGTRAP;
   if (event == PTRACE_EVENT_EXEC) {
     t->reads_with_timeout = 0;
-    t->unknown_wait = NULL;
+    t->unsupported_wait = NULL;
     install_clock(t, 1);
   } else if (ptrace(PTRACE_GETREGS, id, 0, &registers) == 0) {
     const struct wait_call *wait = find_wait(registers.orig_rax);
@@ -111,15 +112,15 @@ static void handle_stop(pid_t id, int status) {
     else if (event == PTRACE_EVENT_STOP) end_wait(t, &registers);
     else if (event == 0) resume_wait(t, &registers);
   }
-  int sees_all_calls = t->reads_with_timeout || t->is_interrupted || (!t->is_of_server && t->has_children && lead.date >= LEAST_FILE_LEAD);
+  int sees_all_calls = t->reads_with_timeout || t->is_interrupted || (!t->in_server && t->has_children && lead.date >= LEAST_FILE_LEAD);
   ptrace(t->is_stopped ? PTRACE_LISTEN : sees_all_calls ? PTRACE_SYSCALL : PTRACE_CONT, id, 0, event || is_system_call ? 0 : signal);
 }
 
-static void admit(pid_t id, int is_server) {
+static void attach_process(pid_t id, int is_server) {
   long options = PTRACE_O_TRACESECCOMP | PTRACE_O_TRACEEXEC | PTRACE_O_TRACECLONE | PTRACE_O_TRACEFORK | PTRACE_O_TRACEVFORK |
                  PTRACE_O_TRACESYSGOOD | PTRACE_O_EXITKILL;
   int error = ptrace(PTRACE_SEIZE, id, 0, options) == 0 ? 0 : errno;
-  if (error == 0) add_thread(id)->is_of_server = is_server;
+  if (error == 0) add_thread(id)->in_server = is_server;
   sigqueue(id, JOIN_SIGNAL, (union sigval){.sival_int = error});
 }
 
@@ -128,11 +129,11 @@ static int is_deferred(const struct thread *t) {
   return process && process->has_children;
 }
 
-/* Ends the waits and alarms that are due. Returns the time until the next one that the kernel would miss, at most `limit`. */
+/* Ends the waits and alarms that are due. Returns the time until the next deadline that the kernel would miss, at most `limit`. */
 static int64_t end_due_waits(int64_t limit) {
   int64_t time = now();
   EACH_THREAD(t) {
-    if (t->alarm <= time) ring_alarm(t);
+    if (t->alarm <= time) fire_alarm(t);
     if (t->alarm - time < limit) limit = t->alarm - time;
     if (!t->is_late || t->deadline - time >= limit || is_deferred(t)) continue;
     if (t->deadline > time) limit = t->deadline - time;
@@ -144,15 +145,16 @@ static int64_t end_due_waits(int64_t limit) {
   return limit;
 }
 
-/* Serves the threads once, after waiting for at most `limit`. */
+/* One turn of the event loop: waits for at most `limit`, then handles attach requests and ptrace stops. */
 static enum { NOTHING, STOPS, INPUT } serve(int input, int64_t limit) {
   struct pollfd files[] = {{signals, POLLIN, 0}, {input, POLLIN, 0}};
   struct timespec timeout = timespec_of(end_due_waits(limit));
   ppoll(files, 2, &timeout, NULL);
   struct signalfd_siginfo signal;
-  if (files[0].revents && read(signals, &signal, sizeof signal) > 0 && (int)signal.ssi_signo == JOIN_SIGNAL) admit(signal.ssi_pid, signal.ssi_int);
+  if (files[0].revents && read(signals, &signal, sizeof signal) > 0 && (int)signal.ssi_signo == JOIN_SIGNAL)
+    attach_process(signal.ssi_pid, signal.ssi_int);
   int status;
-  // The limit keeps busy threads from starving the orders. What is left needs a new signal.
+  // The limit keeps busy threads from starving the commands. Raising SIGCHLD leaves the remaining stops for the next turn.
   for (int count = 0; files[0].revents; count++) {
     pid_t id = count < 256 ? waitpid(-1, &status, __WALL | WNOHANG) : raise(SIGCHLD);
     if (id <= 0) break;
@@ -161,12 +163,12 @@ static enum { NOTHING, STOPS, INPUT } serve(int input, int64_t limit) {
   return files[1].revents ? INPUT : files[0].revents ? STOPS : NOTHING;
 }
 
-/* Returns the result of `measure_rest`. */
-static int64_t await_rest(void) {
-  int64_t start = now(), rest = -1;
-  while (rest < 0 && now() < start + LONGEST_UNREST)
-    if (serve(-1, MS / 20 + (now() - start) / 8) == NOTHING) rest = measure_rest();
-  return rest;
+/* Waits briefly for all threads to sleep. Returns their total CPU time, or -1 if they stay busy. */
+static int64_t wait_until_idle(void) {
+  int64_t start = now(), cpu_time = -1;
+  while (cpu_time < 0 && now() < start + LONGEST_IDLE_WAIT)
+    if (serve(-1, MS / 20 + (now() - start) / 8) == NOTHING) cpu_time = cpu_time_if_idle();
+  return cpu_time;
 }
 
 /* Returns the earlier of `next` and the moment at which a wait of that length has to end. */
@@ -180,7 +182,7 @@ static int64_t find_next_deadline(int64_t most, int64_t grain) {
   read_timer_files();
   EACH_TIMER_FILE(f) next = earlier_end(next, f->deadline, f->deadline - time, grain, time);
   EACH_THREAD(t) {
-    int64_t own_grain = (t->is_of_server || t->is_of_runtime) && grain < HOUSEKEEPING_GRAIN ? HOUSEKEEPING_GRAIN : grain;
+    int64_t own_grain = (t->in_server || t->is_jvm_thread) && grain < HOUSEKEEPING_GRAIN ? HOUSEKEEPING_GRAIN : grain;
     next = earlier_end(next, t->deadline, t->length, own_grain, time);
     next = earlier_end(next, t->alarm, t->alarm_length, own_grain, time);
   }
@@ -197,27 +199,27 @@ static void step(int64_t most, int64_t grain) {
   if (distance < 2 * SECOND) return;
   // A master process would otherwise kill the workers that have not yet sent their heartbeat.
   defers_parents = 1;
-  await_rest();
+  wait_until_idle();
   defers_parents = 0;
 }
 
-/* Returns false at the end of the input. The caller sends one order at a time. */
-static int obey(void) {
-  static int64_t rest_at_answer = -1;
+/* Returns false at the end of the input. The caller sends one command at a time. */
+static int handle_command(void) {
+  static int64_t cpu_at_answer = -1;
   char line[128] = {0};
   double most_ms, grain_ms;
   if (read(0, line, sizeof line - 1) <= 0) return 0;
   if (sscanf(line, "step %lf %lf", &most_ms, &grain_ms) == 2) {
-    EACH_PROCESS(t) if (t->unknown_wait) note_obstacle(t, t->unknown_wait);
-    if (!obstacle[0] && rest_at_answer >= 0 && measure_rest() == rest_at_answer) step(most_ms * MS, grain_ms * MS);
-    rest_at_answer = await_rest();
+    EACH_PROCESS(t) if (t->unsupported_wait) note_obstacle(t, t->unsupported_wait);
+    if (!obstacle[0] && cpu_at_answer >= 0 && cpu_time_if_idle() == cpu_at_answer) step(most_ms * MS, grain_ms * MS);
+    cpu_at_answer = wait_until_idle();
   } else set_date_back();
   dprintf(1, "done %s\n", obstacle);
   return 1;
 }
 
 static int supervise(void) {
-  if (!build_image()) errx(1, "the vDSO of this kernel has no room for another clock");
+  if (!build_image()) errx(1, "the vDSO of this kernel has no room for the clock patch");
   struct rlimit files;
   getrlimit(RLIMIT_NOFILE, &files);
   setrlimit(RLIMIT_NOFILE, &(struct rlimit){files.rlim_max, files.rlim_max});
@@ -228,7 +230,7 @@ static int supervise(void) {
   sigprocmask(SIG_BLOCK, &set, NULL);
   signal(SIGPIPE, SIG_IGN);
   signals = signalfd(-1, &set, SFD_NONBLOCK);
-  while (serve(0, 60 * SECOND) != INPUT || obey()) continue;
+  while (serve(0, 60 * SECOND) != INPUT || handle_command()) continue;
   for (int64_t end = now() + LONGEST_SHUTDOWN; thread_count > 0 && now() < end;) serve(-1, SECOND);
   return 0;
 }
@@ -256,7 +258,8 @@ static int test(void) {
   time_t start = time(NULL);
   int timer = timerfd_create(CLOCK_MONOTONIC, 0);
   timerfd_settime(timer, 0, &(struct itimerspec){.it_value = {1200, 0}}, NULL);
-  if (read(timer, &(uint64_t){0}, sizeof(uint64_t)) < 0 || poll(NULL, 0, 1200 * 1000) != 0 || sleep(1200) != 0) errx(1, "a wait was interrupted");
+  if (read(timer, &(uint64_t){0}, sizeof(uint64_t)) < 0 || poll(NULL, 0, 1200 * 1000) != 0 || sleep(1200) != 0)
+    errx(1, "a wait was interrupted");
   if (time(NULL) - start < 3600) errx(1, "the clock of a process has not moved");
   return 0;
 }

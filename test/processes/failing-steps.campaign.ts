@@ -24,9 +24,9 @@ const REPEATED = ['retry:buy:bank.example (retried transaction)'];
 describe.skipIf(cannotSkip)('a step that fails', { timeout: 240_000 }, () => {
   it.each([
     ['a call in a serializable transaction is repeated', inPostgres('SERIALIZABLE', WRITE + CHARGE), REPEATED],
-    ['a call after that transaction is not', inPostgres('SERIALIZABLE', WRITE, CHARGE), []],
-    ['a call before the write of a snapshot is repeated', inPostgres('REPEATABLE READ', CHARGE + WRITE), REPEATED],
-    ['a snapshot cannot fail after its last write', inPostgres('REPEATABLE READ', WRITE + CHARGE), []],
+    ['a call after a serializable transaction is not repeated', inPostgres('SERIALIZABLE', WRITE, CHARGE), []],
+    ['at REPEATABLE READ, a call before the write is repeated', inPostgres('REPEATABLE READ', CHARGE + WRITE), REPEATED],
+    ['at REPEATABLE READ, a call after the last write is not repeated', inPostgres('REPEATABLE READ', WRITE + CHARGE), []],
   ])('serialization failure: %s', async (_, server, expected) => {
     expect(verdictOf(await searchFor('serialization-failure', server))).toEqual(expected);
   });

@@ -29,7 +29,7 @@ describe.skipIf(cannotSkip)('with skipped time', { timeout: 400_000 }, () => {
     ]);
   });
 
-  it('an offer of the starting state does not expire because earlier experiments have skipped time', async () => {
+  it('time skipped in earlier experiments does not expire an offer in the starting state', async () => {
     const schema = `${JOBS} CREATE TABLE offers AS SELECT now() + '30 min' AS ends;`;
     const server = worker('40 min', FINISH).replace(
       'INSERT INTO jobs DEFAULT VALUES',
@@ -40,14 +40,14 @@ describe.skipIf(cannotSkip)('with skipped time', { timeout: 400_000 }, () => {
     ]);
   });
 
-  it('the race of a job is found although its poller remembers a date that has been set back', async () => {
+  it('a race in a job is found although the poller remembers a date that has been set back', async () => {
     const server = `${ENQUEUE} let dueMs = 0; setInterval(async () => { if (Date.now() < dueMs) return; dueMs = Date.now() + 500;
       for (const job of await sql('DELETE FROM jobs WHERE id = (SELECT min(id) FROM jobs) RETURNING id')) { ${LOST_UPDATE} } }, 100);`;
     const { findings } = await searchWithSkipping(filesOf(server), {}, { interruptions: [], keepGoing: false });
     expect(findings.map(({ name }) => name)).toEqual([expect.stringMatching(/^race:buy\+buy:stock/)]);
   });
 
-  it('the race of a service is found although it refuses to work after its date has been set back', async () => {
+  it('a race is found although the service refuses to work after its date has been set back', async () => {
     const server = `let latestMs = 0; ${service(`if (Date.now() < latestMs) throw new Error('clock moved backwards'); latestMs = Date.now(); ${LOST_UPDATE}`)}`;
     expect(verdictOf(await searchWithSkipping(filesOf(server), {}, { interruptions: [] }))).toEqual(['race:buy+buy:stock (lost update)']);
   });
@@ -56,7 +56,7 @@ describe.skipIf(cannotSkip)('with skipped time', { timeout: 400_000 }, () => {
     const elect = async () => { isLeader = (await sql("UPDATE leader SET name = $1, until = now() + '30 s' WHERE name = $1 OR until < now() RETURNING 1", [name])).length > 0; };
     setInterval(elect, 10_000); setInterval(() => ${guard} && sql('INSERT INTO pages SELECT count(*) FROM jobs'), 3_600_000);`;
 
-  it('an hourly job is reported on each instance, but not on a leader with a short lease', async () => {
+  it('an hourly job is reported if every instance runs it, but not if only a leader with a short lease does', async () => {
     const results = ['true', 'isLeader'].map((guard) => searchWithSkipping(filesOf(hourly(guard)), {}, { only: 'periodic' }));
     expect((await Promise.all(results)).map(({ findings }) => findings.map(({ name }) => name.replace(/:[^:]+:/, ':')))).toEqual([
       ['periodic:pages'],
@@ -67,7 +67,7 @@ describe.skipIf(cannotSkip)('with skipped time', { timeout: 400_000 }, () => {
   it('without skipping, the search says once what it leaves out', async () => {
     const { notTested } = await searchWithSkipping(filesOf(service("await bank('charges');") + BANK), {}, { skipsTime: false });
     expect(notTested.filter((line) => /stall|periodic|times out/.test(line))).toEqual([
-      'stalls, timeouts and periodic work, which need skipped time: --no-skip-time is given',
+      'stalls, timeouts and periodic work, which need skipped time: --no-skip-time is set',
     ]);
   });
 });

@@ -23,7 +23,7 @@ export function searchWithSkipping(
   return search(programIn(writeProject(files), { ...shop, hosts, ...definition }), { interruptions, ...options });
 }
 
-/** The findings with their causes, the gaps, and what was left. */
+/** The findings with their causes, the gaps, and the work that the search did not finish. */
 export const verdictOf = ({ findings, gaps, left }: RealResult): readonly string[] => [
   ...findings.map(({ name, cause }) => `${name} (${cause?.kind})`),
   ...gaps,

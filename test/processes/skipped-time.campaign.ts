@@ -1,4 +1,7 @@
-/** A lease, a timeout and a daily job in five languages. Under root, the search runs as `nobody`, because skipping must need no rights. */
+/**
+ * A lease, a timeout and a daily job in five languages. Under root, the search runs as `nobody`, because skipping must work without
+ * privileges.
+ */
 import { execFile, execFileSync } from 'node:child_process';
 import { cpSync } from 'node:fs';
 import { join } from 'node:path';
@@ -41,7 +44,7 @@ describe.skipIf((whyNoFence() ?? (await whyNoSkipping())) !== null).each(Object.
   'in %s',
   (language, [tool, ...args]) => {
     it.for(Object.entries(FINDINGS))(
-      'the bug of the %s is found, and its fix passes',
+      'the %s bug is found, and the fixed version passes',
       { timeout: 400_000 },
       async ([bug, finding], test) => {
         if (programPath(tool) === null) test.skip(`${tool} is not installed`);

@@ -35,7 +35,7 @@ export function readBuildInputs(): readonly (string | Buffer)[] {
 
 /** Returns the path of the program that skips time, in the user's cache folder. */
 export function buildSupervisor(): string {
-  if (process.arch !== 'x64') throw new Error(`this needs x86-64, not ${process.arch}`);
+  if (process.arch !== 'x64') throw new Error(`skipping time needs x86-64, not ${process.arch}`);
   const programIn = (folder: string): string => join(folder, 'skip-time');
   return programIn(
     findOrFillFolder('skip-time', readBuildInputs(), (draft) => compile('skip-time.c', programIn(draft), ['-fno-stack-protector'])),

@@ -67,9 +67,9 @@ async function diagnose(args: Arguments, io: Io): Promise<number> {
     const wide = Math.max(...names.map((name) => name.length)) + 2;
     for (const { fault, lacks } of cannot) io.out(`  ${fault.padEnd(wide)}${lacks}`);
     showEngines(io, engines);
-    const ofCheck =
+    const timeMode =
       skippedTime.lacks === null ? 'skips time' : `waits in real time, and tries no stalls or periodic work: ${skippedTime.lacks}`;
-    if (only === undefined) io.out(wrapped(`On real processes, \`check\` ${ofCheck}.`, '', io.width));
+    if (only === undefined) io.out(wrapped(`On real processes, \`check\` ${timeMode}.`, '', io.width));
     if (install !== null)
       io.out(`To install what is missing (Debian, Ubuntu): ${install}\nSome of these packages start a server: stop and disable it.`);
   }

@@ -118,12 +118,12 @@ export interface RedeliverySchedule {
   readonly repetition?: Repetition;
 }
 
-/** No call runs. Time passes in coarse steps for `travelMs`. With an `aim`, only the periodic job that then takes this step counts. */
+/** Runs no calls, and skips `travelMs` in coarse steps. With an `aim`, then observes the periodic job that sends that step. */
 export interface PeriodicSchedule {
   readonly kind: 'periodic';
   readonly travelMs: number;
   readonly aim?: Aim;
-  /** The service that has the job, and the data that the job writes, as in the `writes` of a step. */
+  /** The service that runs the job, and the data that the job writes, as in the `writes` of a step. */
   readonly service?: string;
   readonly data?: readonly string[];
   /** Only the first instance of each service runs. */
@@ -244,9 +244,9 @@ export interface Outcome {
   readonly steps: readonly ServiceStep[];
   /** Null if the schedule has no aim, or its step never came. */
   readonly hit: { readonly step: ServiceStep; readonly request: number } | null;
-  /** How long the first call was held. For periodic work: the time until the job, or else until the end. */
+  /** How long the first call was held. For periodic work: the time until the job started, or the whole wait if there was no job. */
   readonly heldMs: number;
-  /** On real processes, after a stall: whether the service has waited for the held step until its answer came. */
+  /** On real processes, after a stall: whether the service waited for the delayed answer, or timed out. */
   readonly stall?: 'resumed' | 'gave-up';
   /** Another call could not end while the first was held. */
   readonly wasBlocked: boolean;

@@ -51,7 +51,7 @@ export type Ability =
   | 'redelivery'
   | 'skip-time';
 export const REAL_TIME_ABILITIES: readonly Ability[] = ['kill', 'reset', 'fail', 'together', 'slow-rows', 'redelivery'];
-/** What real processes can do in addition where their time is skipped. */
+/** The additional abilities of real processes when time can be skipped. */
 export const SKIPPED_TIME_ABILITIES: readonly Ability[] = ['stall', 'timeout', 'periodic'];
 
 export interface Timing {

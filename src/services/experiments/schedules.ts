@@ -37,7 +37,7 @@ export class Group {
 
   async runInOrder(schedule: Schedule): Promise<GroupResult> {
     if (schedule.kind === 'serial') return this.run(schedule.hold?.forMs ?? 0, () => this.#serial(schedule));
-    // The hold also lasts while the jobs of the other calls are waited for.
+    // The first call stays held while the other calls' background jobs finish, so its timeout includes that wait.
     const jobsMs = this.#stage.isRealTime ? this.#calls.slice(1).reduce((sum, { settleMs }) => sum + settleMs, 0) : 0;
     if (schedule.kind === 'overlap') return this.run(schedule.hold.forMs + jobsMs, () => this.#overlap(schedule));
     if (schedule.kind !== 'together') throw new Error(`no fault has the schedule ${JSON.stringify(schedule)}`);

@@ -50,11 +50,13 @@ export interface Stage {
   callerOf(id: number): GatedClient;
   /** Starts a call of the group. Its first request waits at the gate. `delayMs` is added to its timeout. */
   begin(call: OperationCall, delayMs: number): void;
-  /** Lets the services run for `ms`. In real time, also waits until they are idle, and may return early: if `isOver`, or if no job is left. */
+  /**
+   * Lets the services run for `ms`. In real time, also waits until they are idle, and may return early: if `isOver`, or if no job is left.
+   */
   sleep(ms: number, isOver?: () => boolean): Promise<void>;
   /** Present with the ability `periodic`. */
   readonly timers?: {
-    /** Lets the time pass in steps of up to five minutes. It ends early if that takes too long. */
+    /** Skips `ms` in steps of up to five minutes. Returns early if skipping takes too much real time. */
     travel(ms: number): Promise<void>;
     /** Stops all but the first instance of each service, until the end of the experiment. */
     keepOneInstance(): Promise<void>;

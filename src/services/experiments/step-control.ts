@@ -10,7 +10,7 @@ import type { Aim, ServiceStep } from '../steps/index.ts';
 import { describeExchanges, type StepContent } from '../stores/index.ts';
 import type { ServiceRequest } from '../wire/index.ts';
 
-/** `outage` refuses an outside call. The others fail the statement if the aim `isBefore`, and otherwise the commit of its transaction. */
+/** `outage` fails an outside call. `cut` and `conflict` fail the statement if `aim.isBefore` is set, and otherwise its COMMIT. */
 const FAILURES = ['outage', 'cut', 'conflict'] as const;
 export type StepFailure = (typeof FAILURES)[number];
 export type StepEffect = 'hold' | 'kill' | 'reset' | StepFailure;

@@ -43,28 +43,28 @@ export interface Fault {
   readonly needs: { readonly ability: Ability; readonly words: string };
   /** On real processes, the list of places has an entry of this kind for each step at which the fault was tried. */
   readonly placeKind?: 'stall' | 'failure' | 'periodic';
-  /** The service gets the answer to each step that has taken effect, so it has no reason to send a notification twice. */
+  /** The fault never drops the answer to a successful step, so the service has no reason to send a notification twice. */
   readonly losesNoAnswer?: true;
   isIn(experiment: Experiment): boolean;
 }
 
 /** What the search provides to a fault for one hold of a pair. The outcomes have no routine steps. */
 export interface OverlapSearch {
-  /** The runs that the held call and the other call have alone, and their overlap without the fault. */
+  /** The held call run alone, the other call run alone, and their overlap without the fault. */
   readonly alone: Outcome;
   readonly other: Outcome;
   readonly overlap: Outcome;
-  /** In that overlap, the other call has waited or was refused. */
+  /** In that overlap, the other call was blocked or refused. */
   readonly meetsLock: boolean;
   readonly timing: Timing;
-  /** Attempts the overlap in which the other call begins after that time. */
+  /** Runs the overlap, and starts the other call after the first call has been held for `leadMs`. */
   attempt(leadMs: number): Work<Outcome | null>;
 }
 
 /** Lengthens the hold of an overlap, which is still run, judged and described as an overlap. */
 export interface OverlapFault extends Fault {
   readonly cause: FaultCause;
-  /** Attempts the fault's experiments for the hold at `step`, if it applies there. */
+  /** Attempts the fault's experiments for the hold at `step`, if the fault applies to that step. */
   casesAt(step: ServiceStep, search: OverlapSearch): Work<void>;
 }
 
@@ -72,7 +72,7 @@ export interface OverlapFault extends Fault {
 export interface CallFault<S extends Schedule = Schedule> extends Fault {
   /**
    * `interrupts`: the call may fail, and is then retried. `repeats`: a request is redelivered, which requires `atLeastOnce`.
-   * `waits`: there is no call, and the cases are those of the whole program.
+   * `waits`: only time passes. The cases are generated once per program, not per operation.
    */
   readonly effect: 'interrupts' | 'repeats' | 'waits';
   /** If undefined, the fault's findings are named like those of an overlap. */
@@ -159,9 +159,9 @@ export interface Oracle<Objection> {
   serialRun(turns: readonly Turn[]): Experiment;
   /** Expects that one of these experiments has the same effects and the same successful calls. */
   expectOneOf(experiments: readonly Experiment[]): Work<Objection | null>;
-  /** As `expectOneOf`, but only a repeated effect is certain to be wrong. */
+  /** Like `expectOneOf`, but only a repeated effect is a finding. Other differences go to review. */
   expectNoRepetition(experiments: readonly Experiment[]): Work<Objection | null>;
-  /** Expects that no effect of `reference` on that data has happened more often. Other differences do not count. */
+  /** Expects that no effect on `data` happens more often than in `reference`. Other differences do not count. */
   expectNoDuplicates(reference: Trial, data: readonly string[]): Work<Objection | null>;
   /** Call after `expectOneOf`. Expects each generated value in the answer to be stored as in the matching run. */
   expectStoredAnswer(): Objection | null;

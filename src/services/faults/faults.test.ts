@@ -94,7 +94,7 @@ const trialOf = (fault: CallFault, more?: Partial<Outcome>): Trial => ({
   outcome: outcomeOf(more),
 });
 
-/** Each fault that has a call needs an entry here. */
+/** Each fault in `CALL_FAULTS` that disturbs a call needs an entry here. */
 const EXPECTED: { readonly [name: string]: { aims: string[]; circumstance: string; event: string; cause: string } } = {
   lag: {
     aims: ['INSERT'],
@@ -214,7 +214,7 @@ describe('the table', () => {
 
 const REAL_TIMING = { ...TIMING, longestStallMs: 3_900_000 };
 
-/** Returns the leads that are attempted if the other call is always blocked. */
+/** Returns the stall durations that are tried if the other call is always blocked. */
 function leadsAt(step: ServiceStep, more: Partial<OverlapSearch>, result: Partial<Outcome> = {}): readonly number[] {
   const [leads, blocked] = [[] as number[], outcomeOf({ wasBlocked: true, ...result })];
   const attempt = (leadMs: number) => {
@@ -258,8 +258,8 @@ describe('the steps to which a fault applies', () => {
   });
 
   it.each([
-    ['outlasts a lock whose time is known', 30_000, { stall: 'resumed' }, [31_000]],
-    ['gets longer while the other call is still kept out', undefined, { stall: 'resumed' }, [70_000, 970_000]],
+    ['outlasts a lock with a known expiry', 30_000, { stall: 'resumed' }, [31_000]],
+    ['gets longer while the other call is still blocked', undefined, { stall: 'resumed' }, [70_000, 970_000]],
     ["gets shorter than the holder's own timeout", undefined, { stall: 'gave-up', heldMs: 20_000 }, [70_000, 16_000]],
   ] as const)('on real processes, the stall of an overlap %s', (_, lockMs, result, leads) => {
     const search = { alone: outcomeOf({ steps: [stepOf('SET lock', { lockMs, atUs: 0 })] }), timing: REAL_TIMING };
@@ -274,7 +274,7 @@ describe('the steps to which a fault applies', () => {
     expect(aimsIn(claim, write)).toEqual([{ ...aimAt('UPDATE'), isBefore: true }]);
   });
 
-  it('periodic work is held at its lock, or else at its last read, in services with several instances', () => {
+  it('a periodic job is held at its lock, or else at its last read, in services with several instances', () => {
     const at = (hours: number, node: number) => ({ atUs: hours * 3.6e9, node, accesses: [] });
     const send = (text: string, more: object) => writeOf(text, { kind: 'call', ...more });
     const steps = [

@@ -17,7 +17,10 @@ import type { CallFault, Fault, FaultCause, FaultSearch, Trial } from './fault.t
 
 interface Interruption extends Omit<Fault, 'isIn'> {
   readonly name: RetrySchedule['fault'];
-  /** The steps of `path` to which the fault applies, with `isBefore` if it hits their requests. `alone` is the run without the fault. */
+  /**
+   * The steps of `path` to which the fault applies, with `isBefore` if the request is hit, not the answer. `alone` is the run without the
+   * fault.
+   */
   stepsIn(path: readonly ServiceStep[], alone: Trial, search: FaultSearch): Iterable<ServiceStep>;
   /** Injects the fault. `runCall` runs the call and applies `effect` to the target step. A hold lasts until `whileHeld` resolves. */
   inject(stage: Stage, runCall: (effect: StepEffect, whileHeld?: (step: ServiceStep) => Promise<void>) => Promise<void>): Promise<void>;
@@ -62,8 +65,8 @@ export function retryOrders({ experiment, outcome }: Trial<RetrySchedule>): read
   return [isSingle ? [{ id }] : losing('request'), losing('answer')];
 }
 
-/** The values of a step that was hit before its answer are known only later. */
-function withWholeText(hit: NonNullable<Outcome['hit']>, steps: readonly ServiceStep[]): Outcome['hit'] {
+/** A step that was hit before its answer has incomplete text. Takes the full text from the recorded step. */
+function withFullText(hit: NonNullable<Outcome['hit']>, steps: readonly ServiceStep[]): Outcome['hit'] {
   const { text } = steps.find(({ node, idleSignature }) => node === hit.step.node && idleSignature === hit.step.idleSignature) ?? hit.step;
   return { ...hit, step: { ...hit.step, text } };
 }
@@ -97,7 +100,7 @@ export const interruption = (fault: Interruption): CallFault<RetrySchedule> => (
         await group.untilAtRest(call.id);
       });
       if (group.hit === null) return;
-      if (aim.isBefore === true) group.hit = withWholeText(group.hit, stage.control.steps);
+      if (aim.isBefore === true) group.hit = withFullText(group.hit, stage.control.steps);
       await stage.sleep(waitMs);
       await stage.recover();
       if (stage.callerOf(call.id).answer?.ok === false) stage.begin(call, 0);
@@ -112,8 +115,8 @@ export const interruption = (fault: Interruption): CallFault<RetrySchedule> => (
   },
   withLongerWait: (schedule, ms) => ({ ...schedule, waitMs: schedule.waitMs + ms }),
   diagnose({ before, after, repeated, hasMoreMissingThanExtra, isWrite, isDamaging }, trial) {
-    const own = fault.causeOfRepetition?.(trial);
-    if (repeated !== undefined && own !== undefined) return { kind: own, first: before.at(-1), harmful: repeated };
+    const faultCause = fault.causeOfRepetition?.(trial);
+    if (repeated !== undefined && faultCause !== undefined) return { kind: faultCause, first: before.at(-1), harmful: repeated };
     if (repeated !== undefined && !hasMoreMissingThanExtra) return { kind: 'repeated effect', first: undefined, harmful: repeated };
     const first = before.findLast(isWrite) ?? before.at(-1);
     return { kind: 'unfinished work', first, harmful: after.find(isDamaging) ?? after.find(isWrite) };

@@ -1,10 +1,11 @@
 /**
- * Periodic work must do on all instances what it does on one.
+ * A periodic job must have the same effects with many instances as with a single instance.
  *
- * 1. After one call of each operation, a day passes in coarse steps. That shows which jobs there are, and when they first do something.
- * 2. For each job, time passes coarsely until shortly before that moment, and then finely, so that leases and leaders are in order.
- * 3. The first instance that begins the job is held for a moment, in which the others begin it too.
- * 4. What the job has written is compared with the same run on one instance of each service.
+ * 1. After one call of each operation, a day passes in coarse steps. That reveals the jobs, and when each job first has an effect.
+ * 2. For each job, time passes coarsely until shortly before that moment, and then in fine steps, so that leases and leader elections
+ * recover.
+ * 3. The first instance that begins the job is held briefly, so that the other instances begin the job too.
+ * 4. The job's effects are compared with the same run on one instance of each service.
  */
 import { groupBy } from '../../base/core/index.ts';
 import { type Experiment, hasMissedAim, type Outcome, type PeriodicSchedule } from '../experiments/index.ts';
@@ -14,16 +15,16 @@ import type { CallFault, FaultSearch } from './fault.ts';
 
 const MINUTE_MS = 60_000;
 const DAY_MS = (24 * 60 + 10) * MINUTE_MS;
-/** A coarse step sees a job up to five minutes late, and a job at a fixed time of day comes earlier in each further run. */
+/** Fine steps begin this long before the job. Coarse steps see a job up to 5 min late, and a fixed time of day is nearer in later runs. */
 const APPROACH_MS = 10 * MINUTE_MS;
-/** A job whose time has just passed comes again. */
+/** Long enough for an hourly job that was just missed to run again. */
 const LONGEST_WATCH_MS = APPROACH_MS + 65 * MINUTE_MS;
-/** The time that the instances get for the job. Together with the hold, it is no multiple of a usual period. */
+/** How long the instances get to finish the job. This time plus the hold is not a multiple of any common timer period. */
 const JOB_MS = 9500;
 const MOST_JOBS = 6;
 
 const serviceOf = ({ signature }: ServiceStep): string => signature.split(' ', 1).join();
-/** Removals and expiring keys can be repeated. */
+/** Deletes and key-value writes are assumed to be harmless to repeat. */
 const canBeDuplicated = (step: ServiceStep): boolean =>
   hasEffect(step) && !hasKeys(step.peer) && (step.kind === 'call' || step.accesses.some(({ action }) => action !== 'delete'));
 
@@ -38,7 +39,7 @@ function jobsIn({ steps: all }: Outcome, steps: readonly ServiceStep[]): readonl
   return jobs.flatMap((job) => {
     const write = job.find((step) => (hasEffect(step) || step.kind === 'lock') && isReplicated(step));
     if (write === undefined || !job.some(canBeDuplicated)) return [];
-    // A lock is held while the others ask for it. Otherwise the read before the first write is held, which they then make stale.
+    // Hold the lock step while other instances compete for it. Without a lock, hold the last read before the write, so that it goes stale.
     const read = job.slice(0, job.indexOf(write)).findLast(({ node, kind }) => node === write.node && kind === 'read');
     const aim = { signature: (write.kind === 'lock' ? write : (read ?? write)).signature, occurrence: 0 };
     const travelMs = MINUTE_MS * Math.max(0, Math.floor((write.atUs / 1000 - APPROACH_MS) / MINUTE_MS));
@@ -48,16 +49,16 @@ function jobsIn({ steps: all }: Outcome, steps: readonly ServiceStep[]): readonl
 }
 
 const withSchedule = (experiment: Experiment, schedule: PeriodicSchedule): Experiment => ({ ...experiment, schedule });
-const hoursOf = (ms: number): string =>
+const formatDuration = (ms: number): string =>
   ms < 90 * MINUTE_MS ? `${Math.round(ms / MINUTE_MS)} min` : `${Math.round(ms / 60 / MINUTE_MS)} h`;
 
 function* cases(search: FaultSearch): ReturnType<CallFault['cases']> {
   const day = withSchedule(search.afterAllOperations(), { kind: 'periodic', travelMs: DAY_MS });
   const outcome = yield* search.run(day);
   if (outcome.heldMs < DAY_MS - MINUTE_MS)
-    search.addLimit(`periodic work more than ${hoursOf(outcome.heldMs)} ahead, which took too long to reach`);
+    search.addLimit(`periodic work more than ${formatDuration(outcome.heldMs)} ahead, which took too long to reach`);
   const jobs = jobsIn(outcome, search.stepsOf(outcome));
-  if (jobs.length > MOST_JOBS) search.addLimit(`${jobs.length - MOST_JOBS} of ${jobs.length} periodic jobs, which come most often`);
+  if (jobs.length > MOST_JOBS) search.addLimit(`${jobs.length - MOST_JOBS} of ${jobs.length} periodic jobs (those that fire first)`);
   for (const job of jobs.slice(-MOST_JOBS)) yield* search.attempt(withSchedule(day, job));
 }
 
@@ -89,15 +90,18 @@ export const periodic: CallFault<PeriodicSchedule> = {
     return { ...result, heldMs };
   },
   *judge({ experiment }, oracle) {
-    const one = yield* oracle.run(withSchedule(experiment, { ...experiment.schedule, hasOneInstance: true }));
-    return hasMissedAim(one.experiment, one.outcome) ? null : yield* oracle.expectNoDuplicates(one, experiment.schedule.data ?? []);
+    const single = yield* oracle.run(withSchedule(experiment, { ...experiment.schedule, hasOneInstance: true }));
+    if (hasMissedAim(single.experiment, single.outcome)) return null;
+    return yield* oracle.expectNoDuplicates(single, experiment.schedule.data ?? []);
   },
   diagnose: ({ before, repeated }) => ({ kind: 'job on each instance', first: before.at(-1), harmful: repeated }),
   circumstance: ({ experiment }) => `periodic work of ${experiment.schedule.service} runs on several instances`,
   describe: ({ outcome: { heldMs, hit } }) => ({
     sides: ['on one instance', 'on all instances'],
     reference: 'one instance',
-    events: [`After ${hoursOf(heldMs)}, one instance waits for the answer to ${hit?.step.text}, while the same timer fires on the others.`],
-    answers: 'No request is under way.',
+    events: [
+      `After ${formatDuration(heldMs)}, one instance waits for the answer to ${hit?.step.text}, while the timer fires on the others.`,
+    ],
+    answers: 'No request is in flight.',
   }),
 };

@@ -8,8 +8,8 @@ const fits = (step: ServiceStep): boolean =>
   (step.isBackground && !step.isInTransaction && step.kind !== 'commit') || (isWriting(step) && step.kind === 'call');
 
 /**
- * On real processes, a job stalls at its outside calls. Without any, it stalls before its first write after the claim. The answer to
- * the claim is not held, and neither is its connection if that is shared, because the job could then not renew its lease.
+ * On real processes, a job stalls at its outside calls. A job without outside calls stalls before its first write after the claim.
+ * The claim's answer is never held, nor is the claim's connection if it is shared, because the job could then not renew its lease.
  */
 function slowStepsOf(path: readonly ServiceStep[]): readonly ServiceStep[] {
   const [claim, ...work] = path.filter((step) => step.isBackground && (step.kind === 'call' || step.kind === 'job' || hasEffect(step)));

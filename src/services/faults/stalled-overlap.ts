@@ -5,14 +5,14 @@ import { hasKeys, isEmbedded } from '../stores/index.ts';
 import type { OverlapFault, OverlapSearch } from './fault.ts';
 import { stall } from './stall.ts';
 
-/** On real processes: for a lock of unknown length. They outlast one minute and a quarter of an hour. */
-const UNKNOWN_LEADS_MS = [70_000, 970_000];
+/** Stall durations on real processes for a lock with an unknown expiry. They outlast locks of 1 min and of 15 min. */
+const DEFAULT_STALLS_MS = [70_000, 970_000];
 const MARGIN_MS = 1000;
-/** The part of the holder's own timeout for which it is stalled, so that it still goes on. */
+/** If the lock holder times out, the next stall lasts this fraction of its timeout, so that the holder continues. */
 const SHARE_OF_TIMEOUT = 0.8;
 
-/** Whether the other call has waited, or has left some of its usual work out. A call may answer with success although it found the lock. */
-function isKeptOut({ wasBlocked, steps, answers }: Outcome, alone: Outcome): boolean {
+/** Whether the other call was blocked, was refused, or skipped some of its usual writes. A call may succeed although the lock was taken. */
+function isLockedOut({ wasBlocked, steps, answers }: Outcome, alone: Outcome): boolean {
   const done = new Set(steps.flatMap((step) => (step.isDuringHold && hasEffect(step) ? step.signature : [])));
   const isRefused = alone.answers[0]?.ok === true && answers.some(({ id, ok }) => id === alone.answers[0]?.id && !ok);
   return wasBlocked || isRefused || alone.steps.some((step) => hasEffect(step) && !done.has(step.signature));
@@ -21,13 +21,13 @@ function isKeptOut({ wasBlocked, steps, answers }: Outcome, alone: Outcome): boo
 function* tryOnRealProcesses(step: ServiceStep, { alone, other, overlap, timing, attempt }: OverlapSearch): Work<void> {
   const lockMs = alone.steps.findLast((each) => each.lockMs !== undefined && each.atUs < step.atUs)?.lockMs;
   const isRead = step.kind === 'read' && !hasKeys(step.peer) && !isEmbedded(step.peer);
-  if (!(step.kind === 'call' || (isRead && lockMs !== undefined)) || !isKeptOut(overlap, other)) return;
-  const leads = lockMs === undefined ? UNKNOWN_LEADS_MS : [lockMs + MARGIN_MS].filter((ms) => ms <= (timing.longestStallMs ?? 0));
+  if (!(step.kind === 'call' || (isRead && lockMs !== undefined)) || !isLockedOut(overlap, other)) return;
+  const leads = lockMs === undefined ? DEFAULT_STALLS_MS : [lockMs + MARGIN_MS].filter((ms) => ms <= (timing.longestStallMs ?? 0));
   for (const leadMs of leads) {
     const outcome = yield* attempt(leadMs);
     const shorterMs = MARGIN_MS * Math.floor((SHARE_OF_TIMEOUT * (outcome?.heldMs ?? 0)) / MARGIN_MS);
     if (outcome?.stall === 'gave-up' && lockMs === undefined && shorterMs > 0) yield* attempt(shorterMs);
-    if (outcome?.stall !== 'resumed' || !isKeptOut(outcome, other)) return;
+    if (outcome?.stall !== 'resumed' || !isLockedOut(outcome, other)) return;
   }
 }
 

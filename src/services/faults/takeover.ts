@@ -1,4 +1,4 @@
-/** What the stalls on real processes share. They last until somebody else does the same work, since a lease may be of any length. */
+/** Helpers for stalls on real processes. A lease may have any length, so a stall lasts until another worker repeats the stalled step. */
 import { groupBy } from '../../base/core/index.ts';
 import type { Outcome, Stage } from '../experiments/index.ts';
 import { hasEffect, type ServiceStep } from '../steps/index.ts';
@@ -6,41 +6,42 @@ import { hasKeys, outlineOfStep } from '../stores/index.ts';
 import type { Trial } from './fault.ts';
 import { withRetry } from './interruption.ts';
 
-/** A holder whose lease has been renewed this often keeps it. Each further heartbeat would only cost time. */
+/** After this many renewals, the holder is assumed to keep its lease, and the stall ends. */
 const MOST_HEARTBEATS = 60;
 
-const isLike = (step: ServiceStep, other: ServiceStep): boolean => step.idleSignature === other.idleSignature;
+const isSameStatement = (step: ServiceStep, other: ServiceStep): boolean => step.idleSignature === other.idleSignature;
 
 /** Lets time pass while `held` is held, for at most `ms`. The simulator always takes the whole time. */
 export async function holdUntilTakeover(stage: Stage, held: ServiceStep, ms: number): Promise<void> {
   const { steps } = stage.control;
   const start = steps.length;
-  const isTakenOver = (): boolean => steps.slice(start).some((step) => isLike(step, held));
-  const writesOf = (): ReadonlyMap<string, readonly ServiceStep[]> =>
+  const isTakenOver = (): boolean => steps.slice(start).some((step) => isSameStatement(step, held));
+  const writesByStatement = (): ReadonlyMap<string, readonly ServiceStep[]> =>
     groupBy(steps.slice(start).filter(hasEffect), ({ node, signature }) => `${node} ${signature}`);
-  await stage.sleep(ms, () => isTakenOver() || [...writesOf().values()].some(({ length }) => length > MOST_HEARTBEATS));
+  await stage.sleep(ms, () => isTakenOver() || [...writesByStatement().values()].some(({ length }) => length > MOST_HEARTBEATS));
   if (stage.isRealTime && isTakenOver()) await stage.sleep(stage.timing.longestHoldMs);
 }
 
 /** Whether the step was sent again while its sender still waited for it. */
 const wasSentAgain = ({ stall, hit, steps }: Outcome): boolean =>
-  stall === 'resumed' && hit !== null && steps.some((step) => step.isDuringHold && step !== hit.step && isLike(step, hit.step));
+  stall === 'resumed' && hit !== null && steps.some((step) => step.isDuringHold && step !== hit.step && isSameStatement(step, hit.step));
 
 /** Whether the stalled holder has repeated none of the writes that its successor made after the same outside call. */
 export function isFenced({ stall, hit, steps }: Outcome): boolean {
-  const again = steps.findIndex((step) => step.isDuringHold && hit !== null && isLike(step, hit.step));
+  const again = steps.findIndex((step) => step.isDuringHold && hit !== null && isSameStatement(step, hit.step));
   if (stall !== 'resumed' || hit?.step.kind !== 'call' || again < 0) return false;
   const later = steps.slice(again + 1).filter(({ kind }) => kind !== 'call');
-  const isHeartbeat = (write: ServiceStep): boolean => steps.filter((step) => isLike(step, write)).length > 4;
+  const isHeartbeat = (write: ServiceStep): boolean => steps.filter((step) => isSameStatement(step, write)).length > 4;
   const taken = later.filter((step) => step.isDuringHold && hasEffect(step) && !isHeartbeat(step));
   const own = later.filter((step) => !step.isDuringHold && step.node === hit.step.node);
-  // A write that asks only for its row's id has changed nothing because the successor has deleted that row, or has set the same values.
-  const isBlind = (step: ServiceStep): boolean => hasEffect(step) || (!hasKeys(step.peer) && outlineOfStep(step).filterNames.length < 2);
-  const repeats = own.some((step) => isBlind(step) && taken.some((write) => isLike(step, write)));
+  // A write that filters only by row id is not fenced, even if it changed nothing: the successor deleted the row or set the same values.
+  const isUnguarded = (step: ServiceStep): boolean =>
+    hasEffect(step) || (!hasKeys(step.peer) && outlineOfStep(step).filterNames.length < 2);
+  const repeats = own.some((step) => isUnguarded(step) && taken.some((write) => isSameStatement(step, write)));
   return taken.length > 0 && (!repeats || own.some(({ isRollback }) => isRollback));
 }
 
-/** Null in the simulator. */
+/** Describes the stall for the report. Returns null in the simulator. */
 export function describeTakeover(trial: Trial): string | null {
   const { stall, hit, heldMs } = trial.outcome;
   const [seconds, text] = [Math.round(heldMs / 1000), hit?.step.text];

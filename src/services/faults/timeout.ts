@@ -1,4 +1,4 @@
-/** An outside call of a request takes effect, but its answer comes only after the service's timeout. The calls of jobs are in `stall`. */
+/** An outside call of a request takes effect, but its answer comes only after the service's timeout. `stall` covers the calls of jobs. */
 import { interruption, isWriting } from './interruption.ts';
 import { stall } from './stall.ts';
 import { describeTakeover, holdUntilTakeover } from './takeover.ts';

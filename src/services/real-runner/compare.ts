@@ -67,8 +67,8 @@ export async function compare(
     const needsSkipping = FAULTS.some(
       ({ name, needs }) => options.interruptions.includes(name) && SKIPPED_TIME_ABILITIES.includes(needs.ability),
     );
-    const unskipped = needsSkipping && result.leftOut === undefined ? [limits.withoutSkipping ?? []].flat() : [];
-    const isAskedFor = result.findings.length === 0 && options.only?.startsWith('periodic') === true;
+    const skippingLimits = needsSkipping && result.leftOut === undefined ? [limits.withoutSkipping ?? []].flat() : [];
+    const isMissingRequestedCheck = result.findings.length === 0 && options.only?.startsWith('periodic') === true;
     return {
       ...result,
       notes: [...result.notes, ...(lacksLines ? [explainMissingLines(deployment.instances, program.services)] : [])],
@@ -79,10 +79,15 @@ export async function compare(
           ...sqliteGaps,
           ...(seesNoData ? [] : result.gaps),
           ...limits.gaps,
-          ...(isAskedFor ? unskipped.map((text) => `the search lacks ${text}`) : []),
+          ...(isMissingRequestedCheck ? skippingLimits.map((text) => `the search could not try ${text}`) : []),
         ]),
       ],
-      notTested: [...result.notTested, ...(isAskedFor ? [] : unskipped), ...limits.notTested, ...limits.describeMissedTables(recorded)],
+      notTested: [
+        ...result.notTested,
+        ...(isMissingRequestedCheck ? [] : skippingLimits),
+        ...limits.notTested,
+        ...limits.describeMissedTables(recorded),
+      ],
       generalLimits: [...limits.general, ...(result.generalLimits ?? [])],
       servers: [...Array.from(deployment.servers.values(), ({ label }) => label), ...(deployment.sqlite.isCompared ? ['SQLite'] : [])],
     };

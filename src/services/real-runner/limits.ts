@@ -218,7 +218,7 @@ export class Limits {
       : [`${listed(missed)}, which the recording has changed but no experiment has; the code may depend on the time, or on chance`];
   }
 
-  /** Null if all sessions could skip time. */
+  /** Says what was not tested because time could not be skipped, and why. Null if all sessions could skip time. */
   get withoutSkipping(): string | null {
     const [obstacle] = joinNames([this.ofSession, ...this.ofOtherSessions]).clockObstacles;
     return obstacle === undefined ? null : `stalls, timeouts and periodic work, which need skipped time: ${obstacle}`;

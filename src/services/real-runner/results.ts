@@ -17,7 +17,7 @@ export interface RunOptions {
   readonly isFenced: boolean;
   /** Puts the services and servers on a clock that skips waits, where that is possible. */
   readonly skipsTime?: boolean | undefined;
-  /** As in the options of a comparison. */
+  /** True with `--quick`, which shortens the search. */
   readonly quick?: boolean | undefined;
   /** Ends all waiting. The processes, databases and folders are removed in any case. */
   readonly signal?: AbortSignal | undefined;

@@ -113,7 +113,7 @@ export interface ServiceStep extends Aim, StatementTraits {
   readonly line?: SourceLine | undefined;
 }
 
-/** Whether the step has changed data, or has asked a host to. */
+/** Whether the step has changed data, or has asked an outside host to change data. */
 export const hasEffect = ({ kind, writes, isEmpty, hasChangedNothing }: ServiceStep): boolean =>
   kind !== 'commit' && writes.length > 0 && !isEmpty && hasChangedNothing !== true;
 

@@ -1,4 +1,4 @@
-/** One service in five languages, each with three bugs. LANGUAGE and BUG choose, and FIXED=1 gives the correct variant. */
+/** One service in five languages, each with three bugs. LANGUAGE and BUG select the variant, and FIXED=1 fixes the bug. */
 const { LANGUAGE = 'node', BUG = 'lease', FIXED = '0' } = process.env;
 
 const COMMANDS = { node: 'node shop.mjs', python: 'python3 shop.py', ruby: 'ruby shop.rb', java: 'java -cp . Shop', go: './shop' };

@@ -24,7 +24,7 @@ function losesOnlyAnswer(context: CaseContext, profile: Profile, { experiment, o
   return isLast && !searchesBlindly && !usesMemory && endsWithAnswer && isUnusedAtStart;
 }
 
-/** The state at the end of a recording, or else one call of each operation that removes nothing. */
+/** Builds an experiment that starts at the end of the recording, or else after one call of each writing operation that deletes nothing. */
 function afterAllOperations({ survey }: CaseContext): Experiment {
   const { effects } = survey.knowledge;
   const addsData = ({ isReader, found }: Profile): boolean => !isReader && effects.factsOf(found).every(({ kind }) => kind !== 'deleted');

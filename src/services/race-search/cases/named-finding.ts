@@ -10,7 +10,7 @@ export interface NamedFinding {
   readonly suffix: string;
 }
 
-/** The name of such a finding has a service in place of operations. */
+/** Whether this is the name of a periodic finding, which contains a service instead of operations. */
 export const namesPeriodicWork = (name = ''): boolean => /^periodic(:|$)/.test(name);
 
 export const KINDS_WITH_OPERATIONS = ['race', ...faultFindingKinds.filter((kind) => !namesPeriodicWork(kind)), 'answer', 'error'];

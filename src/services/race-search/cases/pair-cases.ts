@@ -67,7 +67,7 @@ function* ownJobCases(context: CaseContext, { experiment, outcome }: Trial): Wor
     ({ isBackground, writes, isInTransaction }) => !isBackground && writes.length > 0 && !isInTransaction,
   );
   const { longestHoldMs, longWaitMs, quietMs } = survey.timing;
-  // In real time, a poll may come later than any that was measured.
+  // In real time, a poll interval may be longer than any measured interval.
   const leadMs = (survey.knowledge.isRealTime ? Math.min(2 * survey.pollMs, longWaitMs) : Math.min(survey.pollMs, longestHoldMs)) + quietMs;
   for (const aim of [
     ...(isUnclaimed ? [ofJob] : []),

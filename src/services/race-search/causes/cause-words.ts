@@ -50,11 +50,11 @@ function explain({ kind, party, other, first, harmful, subjects, objection }: Di
     'stale replica': `${operation} writes ${earlier}, and then reads from a replica that does not have the write yet.`,
     'repeated effect': `${operation} cannot tell that an interrupted attempt has reached ${later}, and does it again.`,
     'unfinished work': `${operation} is interrupted after its step on ${earlier}, and nothing completes the rest of its work.`,
-    'expired lease': `The job of ${operation} is slow, its lease ends, and it still goes on after another worker has taken over.`,
-    'retry after timeout': `${operation} treats a timeout at ${earlier} as a failure and repeats its work, although the first attempt has taken effect.`,
-    'retry after failure': `${operation} begins again after a failure of ${earlier}, and repeats what had already reached ${later}.`,
-    'retried transaction': `${operation} runs a failed transaction again, but the rollback has not undone what had reached ${later}.`,
-    'job on each instance': `Each instance of ${operation} has its own timer for the job, and nothing lets only one of them do the work.`,
+    'expired lease': `The job of ${operation} outlasts its lease, and keeps running after another worker has taken over.`,
+    'retry after timeout': `${operation} treats a timeout at ${earlier} as a failure and retries, but the first attempt took effect.`,
+    'retry after failure': `${operation} starts over after a failure of ${earlier}, and repeats what had already reached ${later}.`,
+    'retried transaction': `${operation} retries a failed transaction, but the rollback has not undone what had reached ${later}.`,
+    'job on each instance': `Each instance of ${operation} has its own timer for the job, and nothing limits the job to a single instance.`,
     'repeated delivery': `${operation} does not recognise a request that is delivered again.`,
   };
   const watch = party.path.find(({ peer, kind, writes }) => hasKeys(peer) && kind === 'lock' && writes.length === 0);

@@ -20,7 +20,7 @@ function familyOf({ trial }: Objection): string {
   return fault?.findingKind ?? fault?.name ?? 'overlap';
 }
 
-const isOfFailingStep = ({ trial }: Objection): boolean =>
+const comesFromFailedStep = ({ trial }: Objection): boolean =>
   trial.outcome.stall === 'gave-up' ? faultOf(trial.experiment) !== undefined : faultOf(trial.experiment)?.needs.ability === 'fail';
 
 const repeatsEffect = (objection: Objection): boolean => objection.kind === 'effects' && repeatedLinesOf(objection.difference).length > 0;
@@ -64,7 +64,7 @@ export function explains(survey: Survey, known: Conflict, knownDamage: ReadonlyS
   if (familyOf(first) !== familyOf(objection) || (isOfAnswers(first) && !isOfAnswers(objection) && !hasSameDamage)) return false;
   if ((faultOf(first.trial.experiment)?.effect ?? 'interrupts') !== 'interrupts') return nameOf(first) === nameOf(objection);
   // Work that is lost after a kill must not hide work that a retry repeats.
-  if (isOfFailingStep(objection) && !repeatsEffect(first)) return false;
+  if (comesFromFailedStep(objection) && !repeatsEffect(first)) return false;
   const isSamePair = labelOfExperiment(first.trial.experiment) === labelOfExperiment(objection.trial.experiment);
   const addsNothing = damage.every((name) => knownDamage.has(name));
   if (known.cycle !== undefined && cycle !== undefined) {

@@ -13,9 +13,9 @@ import { fieldOf, leavesOf } from './values.ts';
 export interface Circumstances {
   /** A fault was injected. */
   readonly isDisturbed: boolean;
-  /** The service has got the answer to each of its calls, or was still waiting for it. */
+  /** No answer was lost: the service received the answer to each outside call, or was still waiting for the answer. */
   readonly losesNoAnswer?: boolean;
-  /** A call has run while the holder of an expired lock was still at work, so the lock has not kept their outside calls apart. */
+  /** A second call ran while the holder of an expired lock was still working, so the lock did not serialize their outside calls. */
   readonly hasTwoHolders?: boolean;
   /** The holder of an expired lease has written nothing after its outside call. */
   readonly isFenced?: boolean;

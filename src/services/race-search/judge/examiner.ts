@@ -50,7 +50,7 @@ export function* verdictOf(knowledge: Knowledge, trial: Trial, needsFreshRuns = 
   return doubts.length > 0 ? doubts : [{ ...strict, excuse: guesses[0] as ExcuseId }];
 }
 
-/** With skipped time on real processes, damage is also given the time of a lease or sweeper of a quarter of an hour. */
+/** With skipped time on real processes, the service also gets this long to repair damage. Outlasts a 15 min lease or cleanup job. */
 export const SLOWEST_SWEEP_MS = 970_000;
 
 const NEEDS_USED_PROCESSES =
@@ -109,7 +109,7 @@ export class Examiner {
     const lasts = (objection: Objection): boolean => isOfData(objection) && [undefined, suspicion.excuse].includes(objection.excuse);
     const isCostly = this.#knowledge.isRealTime === true && withLongerWait !== undefined;
     const label = labelOfExperiment(experiment);
-    // No wait takes a call back. After a stall, the leases have expired already.
+    // Waiting cannot undo an outside call. After a stall, the leases have already expired.
     const waits = isCostly && hasFurtherCall(suspicion) ? [] : suspicion.trial.outcome.stall === 'resumed' ? later.slice(0, 1) : later;
     for (const each of isOfData(suspicion) ? waits : []) {
       const isLongest = isCostly && each === later.at(-1) && !skipsTime;
@@ -120,7 +120,7 @@ export class Examiner {
       if (yield* this.#staysTheSame(suspicion, each)) continue;
       const { outcome, verdict } = yield* this.judge(each);
       if (this.#knowledge.outcomes.hasLostLogin(outcome)) return null;
-      // A retry that comes later may repeat what had only been missing.
+      // After a longer wait, a late retry may turn a missing effect into a repeated effect.
       if (suspicion.excuse === 'missing-effect' && verdict.some(({ excuse }) => excuse === undefined)) return verdict;
       if (verdict.some(lasts) || hasMissedAim(each, outcome)) continue;
       if (isLongest) this.#mendedLate.add(label);

@@ -126,7 +126,7 @@ export class Judge {
   #isRacy = (_: Trial): boolean => false;
   /** The first such run that fits. */
   #racyMatch: Trial | undefined;
-  /** After a stall: the kinds of effect that the services also have without any call in that time. */
+  /** After a stall: the kinds of effect that idle services also produce in the same amount of time. */
   #idleEffects: ReadonlySet<string> = new Set();
 
   /** With `needsFreshRuns`, all serial runs get fresh processes. */
@@ -143,18 +143,18 @@ export class Judge {
     const { outcome } = this.#trial;
     const objection = yield* this.#judgeOnce();
     if (objection === null || outcome.stall === undefined) return objection;
-    const left = (yield* this.#learnIdleEffects(objection)) ? yield* this.#judgeOnce() : objection;
+    const remaining = (yield* this.#learnIdleEffects(objection)) ? yield* this.#judgeOnce() : objection;
     const isAtStatement = outcome.hit?.step.kind !== 'call' && outcome.hit?.step.isBackground === false;
-    return left !== null && isAtStatement && this.#excuses.allows('stalled-statement') ? null : left;
+    return remaining !== null && isAtStatement && this.#excuses.allows('stalled-statement') ? null : remaining;
   }
 
-  /** Rare timers come during a stall, as often as their phase happens to allow. Returns whether they may have had any effects. */
+  /** Infrequent timers may fire during a stall. If they may have caused effects, learns those from an idle run and returns true. */
   *#learnIdleEffects(objection: Objection): Work<boolean> {
     const [{ experiment, outcome }, { effects, timing }] = [this.#trial, this.#knowledge];
     const [solo] = yield* this.#solos();
     const isUsual = (step: ServiceStep): boolean => solo?.outcome.steps.some(({ signature }) => signature === step.signature) === true;
-    const isOfExpiry = objection.kind === 'effects' && objection.difference.extra.some(({ fact }) => fact.kind === 'deleted');
-    if (objection.kind !== 'effects' || (outcome.steps.filter(hasEffect).every(isUsual) && !isOfExpiry)) return false;
+    const mayBeExpiry = objection.kind === 'effects' && objection.difference.extra.some(({ fact }) => fact.kind === 'deleted');
+    if (objection.kind !== 'effects' || (outcome.steps.filter(hasEffect).every(isUsual) && !mayBeExpiry)) return false;
     const settleMs = 2 ** Math.ceil(Math.log2(Math.max(outcome.heldMs, timing.recoveryMs)));
     const idle = yield* this.#run({ ...serialRun(experiment, []), settleMs, probes: [] });
     this.#idleEffects = new Set(effects.factsOf(idle).map(kindOfEffect));
@@ -320,9 +320,9 @@ export class Judge {
   }
 
   *#expectNoDuplicates(order: Trial, data: readonly string[]): Work<Objection | null> {
-    const isOfData = ({ fact }: Line): boolean =>
+    const isJobData = ({ fact }: Line): boolean =>
       fact.kind === 'called' ? data.map(peerOf).includes(fact.place.replace(/:\d+$/, '')) : intersects([nameOfFact(fact)], data);
-    const compare = (): Difference => keeping(this.#compare(order).difference, isOfData);
+    const compare = (): Difference => keeping(this.#compare(order).difference, isJobData);
     const { extra, missing } = compare();
     // Generated values may hide that two rows are copies.
     if (extra.length > missing.length && repeatedLinesOf(compare()).length === 0) yield* this.#learnNoise(order);

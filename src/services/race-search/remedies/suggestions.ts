@@ -171,14 +171,11 @@ function waitForLock(terms: Terms): Suggestion {
   return remediesOf(terms.harmful?.peer).waitForLock?.(terms, hasWaited) ?? ['busy-timeout', `Let ${terms.later} wait for the lock.`];
 }
 
-/** No token can take back an outside call that is under way. */
-function outlastLease(terms: Terms): Suggestion {
+/** Suggests a fix for an expired lock or lease. A fencing token cannot stop an outside call that is already in flight. */
+function fixExpiredLease(terms: Terms): Suggestion {
   const call = damagingStepOf(terms) ?? terms.harmful;
   if (call?.kind === 'call' && terms.objection.trial.outcome.stall !== undefined)
-    return [
-      'renew-lease',
-      `Renew the lease while the work goes on, or send ${mention(call)} with an idempotency key that all holders share.`,
-    ];
+    return ['renew-lease', `Renew the lease while the work runs, or send ${mention(call)} with an idempotency key that all holders share.`];
   const [owner, refusal] = terms.kind === 'expired lock' ? ['request', 'refuse the request'] : ['worker', 'drop the result'];
   return [
     'fencing-token',
@@ -209,7 +206,7 @@ const SUGGESTIONS: { readonly [kind in RaceKind]: (terms: Terms) => Suggestion }
     'check-again',
     `Let the loop around ${later} begin again with its first check, in a new transaction, so that it notices the end of ${other.operation}.`,
   ],
-  'expired lock': outlastLease,
+  'expired lock': fixExpiredLease,
   'shared memory': ({ earlier, later }) => [
     'request-state',
     `Look for a variable outside the request, or a lock or setting of a shared connection, that is set before ${earlier} and used for ${later}. Keep it within the request, or guard it with a mutex.`,
@@ -226,7 +223,7 @@ const SUGGESTIONS: { readonly [kind in RaceKind]: (terms: Terms) => Suggestion }
   'repeated effect': idempotency,
   'unfinished work': completion,
   'repeated delivery': idempotency,
-  'expired lease': outlastLease,
+  'expired lease': fixExpiredLease,
   'retry after timeout': idempotency,
   'retry after failure': ({ earlier, later }) => [
     'retry-step',
@@ -234,11 +231,11 @@ const SUGGESTIONS: { readonly [kind in RaceKind]: (terms: Terms) => Suggestion }
   ],
   'retried transaction': ({ later }) => [
     'reorder',
-    `Move ${later} behind the commit, out of the code that is retried. Or give it an idempotency key that each attempt shares.`,
+    `Move ${later} after the commit, out of the code that is retried. Or give it an idempotency key that each attempt shares.`,
   ],
   'job on each instance': ({ later }) => [
     'claim-period',
-    `Before ${later}, claim the run by inserting the job's name and period under a unique key, or run the timer in a service with one instance.`,
+    `Before ${later}, claim the run by inserting the job's name and period under a unique key, or run the timer in a single instance.`,
   ],
 };
 

@@ -1,4 +1,4 @@
-/** The entries of the list for stalls, failing steps and periodic work: each step at which such a fault was tried. */
+/** Lists a place in the report for each step at which a stall, a failure or a periodic job was tried. */
 import { getOrCreate } from '../../../base/core/index.ts';
 import { hasMissedAim } from '../../experiments/index.ts';
 import { FAULTS } from '../../faults/index.ts';

@@ -330,7 +330,7 @@ export class UnitRunner {
     if (this.hasToStop || state.hasGivenWay === true || (state.hasFinding && !hasOwnCause && !mayShowAnotherCause(experiment))) return null;
     const needs = needsOfExperiment(experiment);
     if (needs !== undefined && !this.#runner.abilities.includes(needs.ability)) {
-      // The runner says once why it cannot skip time.
+      // The runner reports this limit itself, once for the whole search.
       if (this.#runner.isRealTime && SKIPPED_TIME_ABILITIES.includes(needs.ability)) return null;
       if (this.#runner.isRealTime) getOrCreate(this.#unarranged, needs.words, () => new Set()).add(state.label);
       else this.#limits.add(`${state.label} ${needs.words}, which this runner cannot arrange`);

@@ -49,7 +49,10 @@ export class PeriodicWork {
     return this.#signatures.has(signature);
   }
 
-  /** Takes the steps of an experiment without operations. Returns whether any of them is new. Polls may be as slow as `slowestMs`. */
+  /**
+   * Takes the steps of an experiment without operations. Returns whether any of them is new. `slowestMs` raises the limit on a poll's
+   * period.
+   */
   learn(idleSteps: readonly ServiceStep[], slowestMs = 0): boolean {
     const known = this.#signatures.size;
     for (const { signature } of idleSteps) this.#signatures.add(signature);

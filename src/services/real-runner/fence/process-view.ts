@@ -40,7 +40,9 @@ export class ProcessView {
     this.#proc = join(this.root, 'proc');
   }
 
-  /** The threads that run, or wait for a core, a disk or the supervisor of the clock. On a loaded machine, silence on the wire does not show that. */
+  /**
+   * The threads that run, or wait for a core, a disk or the clock supervisor. On a loaded machine, silence on the wire does not show that.
+   */
   busyThreads(): readonly string[] {
     const proc = this.#proc;
     const earlier = this.#files;

@@ -17,7 +17,7 @@ export class ServerFence {
   #namespace: MountNamespace | null = null;
   #layer: Layer | null = null;
   #opened = Promise.resolve();
-  /** The words that put a server on the session's clock. */
+  /** The command prefix that runs a server on the session's clock. */
   clockPrefix: readonly string[] = [];
 
   /** Without this call, the servers get no layer. Rejects with LC_ENVIRONMENT. Call `close` even then. */

@@ -139,7 +139,7 @@ export class DatabaseProxy {
     return received;
   };
 
-  /** Cuts the connection in place of the request, or lets its transaction fail as after a conflict. */
+  /** Instead of forwarding the request, cuts the connection or fails the transaction with a serialization failure. */
   async #fail(pending: Pending, messages: readonly Buffer[]): Promise<void> {
     const { failTransaction } = STORES[this.#link.peer as DatabaseName];
     await this.#until(() => this.#pending[0] === pending);

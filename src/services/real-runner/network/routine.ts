@@ -10,9 +10,9 @@ import { rulesOf } from '../../stores/index.ts';
 
 /** Sees two polls of a worker that asks every three seconds. A statement with longer pauses comes from a rare timer. */
 export const LONGEST_POLL_PAUSE_MS = 7000;
-/** A statement that comes again sooner is part of a loop. */
+/** A statement that repeats faster than this is part of a loop, not a poll. */
 const SHORTEST_POLL_PAUSE_MS = 200;
-/** With skipped time, a whole search also finds the workers that ask only this often. */
+/** With skipped time, a full search also detects workers with poll intervals up to this long. */
 export const SLOWEST_POLL_MS = 16_000;
 /** How often an operation runs before its statements count as known. */
 const WATCHED_PHASES = 8;
@@ -24,7 +24,7 @@ interface Poll {
   readonly step: ServiceStep;
   /** The times at which the poll was seen during learning. */
   readonly times: number[];
-  /** For a poll that has found no job during learning: the shortest time until an instance sent it again. */
+  /** The shortest interval at which one instance repeated this poll during learning, counting only polls that found no job. */
   periodMs?: number;
   /** The instances that send it. */
   readonly nodes: Set<number>;
@@ -78,7 +78,7 @@ export class Routine {
   readonly #phases = new Map<string, number>();
 
   /** During learning, by instance and statement: the time of the latest poll. */
-  readonly #learntMs = new Map<string, number>();
+  readonly #latestPollMs = new Map<string, number>();
   readonly #nowMs: () => number;
 
   /** `nowMs` reads the services' monotonic clock. */
@@ -90,7 +90,7 @@ export class Routine {
     return this.learnt.polls.size === 0;
   }
 
-  /** After this time, each poll for jobs has come again. */
+  /** A wait long enough for every known job poll to repeat. */
   get longestPauseMs(): number {
     const periods = [...this.learnt.polls.values()].map(({ periodMs = 0 }) => (periodMs <= SLOWEST_POLL_MS ? periodMs : 0));
     return Math.max(LONGEST_POLL_PAUSE_MS, 1000 * Math.round(Math.max(0, ...periods) / 1000 + 2));
@@ -167,9 +167,9 @@ export class Routine {
 
   #notePoll(poll: Poll, { node, signature, isEmpty, hasChangedNothing }: ServiceStep): void {
     const [nowMs, key] = [this.#nowMs(), `${node} ${signature}`];
-    const pauseMs = nowMs - (this.#learntMs.get(key) ?? nowMs);
+    const pauseMs = nowMs - (this.#latestPollMs.get(key) ?? nowMs);
     poll.times.push(nowMs);
-    this.#learntMs.set(key, nowMs);
+    this.#latestPollMs.set(key, nowMs);
     if ((isEmpty || hasChangedNothing) && pauseMs > SHORTEST_POLL_PAUSE_MS) poll.periodMs = Math.min(poll.periodMs ?? pauseMs, pauseMs);
   }
 

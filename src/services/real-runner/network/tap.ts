@@ -100,7 +100,7 @@ export class Tap {
   readonly leakedTransactions = new Map<string, string>();
   readonly links = new Set<Link>();
   onStep = (_step: ServiceStep): void => undefined;
-  /** The outside calls of which only a part has arrived. The kernel may delay the rest in real time. */
+  /** The number of outside calls that are only partly received. The kernel may delay the remaining bytes in real time. */
   incompleteCallCount = 0;
   /** Since `beginPhase`, a service has closed the connection of a held step. */
   hasAbandonedStep = false;
@@ -116,7 +116,7 @@ export class Tap {
   #heldPolls: (() => void)[] | null = null;
   /** The time of the latest step of a process that was starting. */
   #startMs = 0;
-  /** The failure that the next commit of that link gets. */
+  /** The failure to inject at the next commit on `link`. */
   #failingCommit: { readonly link: Link; readonly failure: StepFailure } | null = null;
   readonly #nowMs: () => number;
 
@@ -262,7 +262,7 @@ export class Tap {
     return { owner, isLate, sentAt: this.control.steps.length, failure };
   }
 
-  /** A transaction of MongoDB may use any connection of its process. */
+  /** Returns and clears the failure planned for this commit. A MongoDB transaction may commit on any connection of its process. */
   #takeFailureOfCommit(committing: Link): StepFailure | undefined {
     const { link, failure } = this.#failingCommit ?? {};
     const mayBeOtherLink = rulesOf(committing.peer).model === 'documents' && link?.peer === committing.peer;

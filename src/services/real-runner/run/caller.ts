@@ -90,7 +90,7 @@ export class Caller implements GatedClient {
     return this.#open.size > 0;
   }
 
-  /** Whether its latest request got an error or no answer. */
+  /** Whether the call's latest request got an error status or no answer. */
   get hasFailedRequest(): boolean {
     return (this.#latest?.status ?? 500) >= 400;
   }

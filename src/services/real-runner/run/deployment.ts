@@ -183,8 +183,8 @@ export class Deployment {
 
   async #openClock(): Promise<void> {
     const { program, isFenced, skipsTime, fail } = this.#parts;
-    if (skipsTime !== true) this.clock.obstacle = '--no-skip-time is given';
-    else if (!isFenced) this.clock.obstacle = '--no-fence is given';
+    if (skipsTime !== true) this.clock.obstacle = '--no-skip-time is set';
+    else if (!isFenced) this.clock.obstacle = '--no-fence is set';
     else if (program.databases.some(({ serverUrl }) => serverUrl !== undefined))
       this.clock.obstacle = 'the server of --database has its own clock';
     else if (program.runsTests) this.clock.obstacle = "the project's tests have their own timeouts";

@@ -35,7 +35,7 @@ export interface InstanceOptions {
   readonly port: number;
   readonly mustListen: boolean;
   readonly isFenced: boolean;
-  /** The words that put its processes on the session's clock. */
+  /** The command prefix that runs the instance's processes on the session's clock. */
   readonly clockPrefix: readonly string[];
   /** Lightcone's own folder for it. */
   readonly folder: string;

@@ -173,12 +173,12 @@ export class RealRunner implements Runner {
   async #reply({ experiment, processes }: ExperimentRequest): Promise<ExperimentReply> {
     try {
       if (experiment.patch !== undefined) await this.#usePatch(experiment.patch);
-      // Timers count from the start of their process.
-      if (experiment.schedule.kind === 'periodic') this.#demandRestart();
+      // Interval timers count from process start, so every periodic experiment needs new processes.
+      if (experiment.schedule.kind === 'periodic') this.#requireRestart();
       const reply = await this.#carryOut(experiment, processes);
       if (processes === 'any' || processes === 'traced')
         await this.#time.checkDate(experiment, reply.outcome, async (restarts) => {
-          if (restarts) this.#demandRestart();
+          if (restarts) this.#requireRestart();
           return (await this.#carryOut({ ...experiment, isTwin: false }, 'any')).outcome;
         });
       this.onOutcome(experiment, reply.outcome);
@@ -205,7 +205,7 @@ export class RealRunner implements Runner {
     }
   }
 
-  #demandRestart(): void {
+  #requireRestart(): void {
     [this.#isFresh, this.#needsRestart, this.#mustStopAll] = [false, true, true];
   }
 

@@ -114,7 +114,7 @@ export class Session {
     this.waiting = new Waiting(this.deployment, isFenced, signal);
   }
 
-  /** Whether background work and slow pollers are watched for longer, because that costs no waiting. */
+  /** Whether background work and slow pollers are watched for longer, because skipped time makes that cheap. */
   get watchesLonger(): boolean {
     return this.#options.quick !== true && this.deployment.clock.obstacle === null;
   }

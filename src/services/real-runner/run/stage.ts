@@ -99,11 +99,11 @@ export class RealStage implements Stage {
     this.#callers.set(call.id, this.#session.call(call, { state: this.state, streamName, delayMs }));
   }
 
-  /** Lets the time pass while a step is held. It ends when the service no longer waits for that step. */
+  /** Lets time pass while a step is held. Returns early if the service stops waiting for that step. */
   async #stallFor(ms: number, isOver?: () => boolean): Promise<void> {
     const [tap, first] = [this.#tap, this.#callers.get(this.#experiment.calls[0]?.id ?? 0)];
     const wasOpen = first?.hasOpenRequest === true && !tap.holdsBackgroundWork;
-    // A service may answer its client without closing the connection of the call that it has given up.
+    // A service may answer its client without closing the connection of the outside call that timed out.
     const hasGivenUp = (): boolean => tap.hasAbandonedStep || (wasOpen && !first.hasOpenRequest && first.hasFailedRequest);
     await this.#session.waiting.sleep(ms, () => hasGivenUp() || isOver?.() === true);
     this.#stall = hasGivenUp() ? 'gave-up' : 'resumed';
@@ -119,7 +119,7 @@ export class RealStage implements Stage {
     const fault = faultOf(this.#experiment);
     const isStall = isOver !== undefined || (overlapFaultOf(this.#experiment) !== undefined && this.#stall === undefined);
     if (isStall && calls.length > 0 && this.control.heldCount > 0) return this.#stallFor(wantedMs, isOver);
-    // A poll that was under way before the job was stored finds nothing, and would end the lead too early.
+    // Wait the whole time: a poll that began before the job was stored finds nothing, and would end the wait for that job too early.
     const isLead = hasLead(this.#experiment) && calls.length === 1 && this.control.heldCount > 0;
     if ((fault !== undefined && fault.effect !== 'repeats') || isSerialHold || isLead) return void (await waiting.sleep(wantedMs, isOver));
     if (this.#tap.routine.isLearning) {

@@ -19,7 +19,7 @@ const LONGEST_UNREST_MS = 20_000;
 /** The most by which computing can delay a limit. */
 const LONGEST_DELAY_MS = 60_000;
 const LONGEST_TICK_MS = 20;
-/** A statement that has been open for this long waits for a lock or a timer, and not for a disk. */
+/** A statement that has been running for this long is assumed to wait for a lock or a timer, and not for a disk. */
 const SHORTEST_SLEEPING_STATEMENT_MS = 20;
 /** A wait for an event skips time after this much silence, in steps of at most a second. */
 const SILENCE_BEFORE_SKIP_MS = 60;
@@ -39,7 +39,7 @@ export class Waiting {
   readonly quietMs: number;
   /** How often the services have not come to rest. */
   restlessCount = 0;
-  /** Shorter waits take real time. It is infinite between experiments, where the date has to stay right. */
+  /** Waits shorter than this take real time. Infinite between experiments, when the date must not run ahead. */
   shortestSkipMs = Number.POSITIVE_INFINITY;
   /** If time turns out not to be skippable, a wait is cut off when more than this is left. */
   longestRealMs = Number.POSITIVE_INFINITY;
@@ -86,7 +86,7 @@ export class Waiting {
     return ms >= this.shortestSkipMs && this.#deployment.clock.obstacle === null;
   }
 
-  /** Takes one step of the clock, unless Lightcone owes the services an answer. Resolves with the time that has passed for them. */
+  /** Advances the clock by one step, unless a service is waiting for Lightcone. Resolves with the time elapsed on the services' clock. */
   async #skip(mostMs: number, grainMs: number): Promise<number> {
     const { tap, clock, servers } = this.#deployment;
     const { nowMs } = clock;
@@ -94,7 +94,7 @@ export class Waiting {
       (isEmbedded(peer) || servers.has(peer as DatabaseName)) && !isDelayed && performance.now() - askedMs > SHORTEST_SLEEPING_STATEMENT_MS;
     if (tap.incompleteCallCount > 0 || !tap.awaitingLinks.every(sleepsInStore)) await this.#tick(1);
     else await clock.step(mostMs, grainMs).finally(() => this.#signal.throwIfAborted());
-    // What the services have sent is accepted in one turn, and read in the next.
+    // Let the event loop receive what the services sent: one turn accepts a connection, and the next turn reads from it.
     for (let turns = 3; turns > 0; turns--) await nextTurn();
     return clock.nowMs - nowMs;
   }
@@ -135,7 +135,7 @@ export class Waiting {
     for (let idleMs = 0, silentMs = 0, lockedTicks = 0; !condition(); ) {
       if (idleMs >= limitMs || performance.now() > endMs) return false;
       const { activity } = tap.routine;
-      // Without a request, an endless wait is for the code of an operation, which runs in real time.
+      // With no request in flight, an unlimited wait is waiting for the operation's own code, which runs in real time.
       const maySkip = this.#maySkip(0) && (!isEndless || this.#deployment.instances.some(({ serving }) => serving.size > 0));
       const passedMs =
         maySkip && silentMs >= SILENCE_BEFORE_SKIP_MS && tap.awaitingLinks.length === 0
@@ -203,7 +203,7 @@ export class Waiting {
         await this.#skip(Math.min(leftMs, mostMs), grainMs);
         if (clock.leadMs > leadMs) steppedMs = performance.now();
         else if (performance.now() - steppedMs > LONGEST_UNREST_MS && leftMs > this.longestRealMs)
-          clock.obstacle ??= `the services have not all slept at once for ${LONGEST_UNREST_MS / 1000} s`;
+          clock.obstacle ??= `the services were never all idle at the same time within ${LONGEST_UNREST_MS / 1000} s`;
       } else if (leftMs > this.longestRealMs) {
         this.cutOffCount++;
         break;

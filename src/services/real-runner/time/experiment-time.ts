@@ -1,25 +1,25 @@
 /**
  * Skips time within each experiment, and then sets the date back, so that the starting state does not age.
  *
- * A process may remember the later date: a scheduler then goes quiet, and a generator of Snowflake ids refuses to work. So the services
- * are restarted after a long skip. For short skips, the first serial run of each operation is repeated at once. If that shows such a
- * memory, short waits take real time from then on.
+ * A process may remember the later date: a scheduler then goes quiet, and a Snowflake id generator refuses to work. So the services
+ * are restarted after a long skip. After a short skip, the first serial run of each operation is repeated at once. If the repeat shows
+ * that a process remembers the date, short waits take real time from then on.
  */
 import { groupBy } from '../../../base/core/index.ts';
 import type { Experiment, Outcome } from '../../experiments/index.ts';
 import { hasEffect } from '../../steps/index.ts';
 import type { Session } from '../run/session.ts';
 
-/** After a greater lead of the date, the services are restarted. */
+/** The services are restarted if the date ran further ahead than this. */
 const LONGEST_KEPT_LEAD_MS = 100_000;
-/** If time turns out not to be skippable, a wait for a sweeper is still finished in real time. */
+/** If time turns out not to be skippable, waits up to this long still finish in real time, such as for a cleanup job. */
 const LONGEST_REAL_WAIT_MS = 120_000;
-/** If the services cannot have their date set back, only a wait of this length is worth a restart. */
+/** If the services break when the date is set back, each skip costs a restart, so only waits at least this long are skipped. */
 const SHORTEST_SKIP_WITH_RESTART_MS = 10_000;
 const SECOND_US = 1e6;
 
-/** The statuses and writes of a run. Without operations: the polls that have come from its beginning on. */
-function traitsOf({ answers, steps }: Outcome): readonly string[] {
+/** Returns the statuses and writes of a run. For a run without operations, returns the polls that ran regularly from the start. */
+function summarizeBehavior({ answers, steps }: Outcome): readonly string[] {
   if (answers.length > 0)
     return [...answers.map(({ status }) => `status ${status}`), ...steps.filter(hasEffect).map((step) => step.signature)];
   return [...groupBy(steps, ({ node, signature }) => `${node} ${signature}`)].flatMap(([poll, all]) => {
@@ -40,7 +40,7 @@ export class ExperimentTime {
     this.#session = session;
   }
 
-  /** An experiment whose wait was cut off counts as one whose step never came. */
+  /** Runs an experiment with time skipping. If a wait was cut off, the outcome says that the target step was never reached. */
   async run(carryOut: () => Promise<Outcome>): Promise<{ readonly outcome: Outcome; readonly needsRestart: boolean }> {
     const { waiting, deployment, program } = this.#session;
     const [{ clock, tap }, { cutOffCount }] = [deployment, waiting];
@@ -60,7 +60,7 @@ export class ExperimentTime {
     }
   }
 
-  /** A worker would otherwise reach its own timeout while its server still waits. */
+  /** Also ends blocking commands such as BRPOP. A worker would otherwise time out while the server still waits for the later date. */
   async #setDateBack(): Promise<void> {
     const { clock, servers, tap } = this.#session.deployment;
     await clock.setDateBack();
@@ -69,16 +69,19 @@ export class ExperimentTime {
     if (verbs.size > 0 && !this.#session.signal.aborted) for (const server of servers.values()) await server.endBlocking?.(verbs);
   }
 
-  /** Call after `run`. `repeat` runs the experiment again, if asked on new processes, where a rare timer is unlikely to come again. */
+  /**
+   * Call after `run`. Detects services that break when the date is set back. `repeat` runs the experiment again, on new processes if
+   * `restarts` is true. A difference that remains after a restart is blamed on an infrequent timer, not on the date.
+   */
   async checkDate({ calls, schedule, patch }: Experiment, first: Outcome, repeat: (restarts: boolean) => Promise<Outcome>): Promise<void> {
     const operation = calls[0]?.operation ?? '';
     const isPlain = schedule.kind === 'serial' && calls.length <= 1 && patch === undefined && first.durationMs < LONGEST_KEPT_LEAD_MS;
     if (!isPlain || !this.#hasWorkedAhead || this.#shortestSkipMs > 0 || this.#checkedOperations.has(operation)) return;
     this.#checkedOperations.add(operation);
-    const again = new Set(traitsOf(await repeat(false)));
-    const lost = traitsOf(first).filter((trait) => !again.has(trait));
+    const again = new Set(summarizeBehavior(await repeat(false)));
+    const lost = summarizeBehavior(first).filter((trait) => !again.has(trait));
     if (lost.length === 0) return;
     this.#shortestSkipMs = SHORTEST_SKIP_WITH_RESTART_MS;
-    if (!traitsOf(await repeat(true)).some((trait) => lost.includes(trait))) this.#shortestSkipMs = 0;
+    if (!summarizeBehavior(await repeat(true)).some((trait) => lost.includes(trait))) this.#shortestSkipMs = 0;
   }
 }

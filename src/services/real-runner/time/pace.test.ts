@@ -6,7 +6,7 @@ const HOUR_MS = 3_600_000;
 const START_MS = Date.UTC(2030, 0, 1, 11, 7, 3, 456);
 const heartbeat = { node: 1, signature: 'renew', kind: 'write', writes: ['redis lock'], isEmpty: false } as unknown as ServiceStep;
 
-/** Returns the date after each step of a wait in which a short timer always asks for a step. */
+/** Returns the date after each step of a wait in which a short timer is always due. */
 function datesOf(pace: Pace, ms: number, heartbeatMs = Number.POSITIVE_INFINITY): readonly number[] {
   const [steps, dates] = [[] as ServiceStep[], [] as number[]];
   for (let elapsedMs = 0, beatMs = 0; elapsedMs < ms; dates.push(START_MS + elapsedMs)) {
@@ -21,7 +21,7 @@ function datesOf(pace: Pace, ms: number, heartbeatMs = Number.POSITIVE_INFINITY)
 
 const longestStepIn = (dates: readonly number[]): number => Math.max(...dates.slice(1).map((date, i) => date - (dates[i] as number)));
 
-it('an hour takes a few hundred steps, and the first minute has none of more than a second', () => {
+it('an hour takes a few hundred steps, and no step in the first minute exceeds a second', () => {
   expect(datesOf(new Pace(false), HOUR_MS).length).toBeLessThan(450);
   expect(longestStepIn(datesOf(new Pace(false), 60_000))).toBeLessThanOrEqual(1000);
 });

@@ -1,14 +1,15 @@
 /**
- * The size of the steps within one wait. A timer that is longer than the grain fires on time. Shorter timers, such as polls, fire once
- * in each step, so an hour does not cost 3,600 polls. The grain grows with the wait, but stays far below the period of any heartbeat.
+ * Chooses the size of the clock steps within one wait. The grain is the timer resolution: longer timers fire on time, and shorter
+ * timers, such as polls, fire once per step. So an hour does not cost 3,600 polls. The grain grows with the wait, but stays well below
+ * the period of any heartbeat.
  */
 import { hasEffect, type ServiceStep } from '../../steps/index.ts';
 
 const MINUTE_MS = 60_000;
-/** From one second on, the steps end on the grid of their grain, where schedulers look for their minute. */
+/** With a grain of 1 s or more, steps end just after a multiple of the grain, so that cron schedulers see the start of their minute. */
 const GRAINS_MS = [20, 50, 100, 200, 500, 1000, 2000, 5000, 10_000, 20_000, 30_000, MINUTE_MS, 5 * MINUTE_MS];
 const GRID_OFFSET_MS = 100;
-/** Writes that follow each other faster come from a loop. */
+/** Writes that repeat faster than this come from a loop, not a heartbeat. */
 const SHORTEST_HEARTBEAT_MS = 200;
 const STEPS_PER_HEARTBEAT = 3;
 /** A heartbeat has stopped after this many periods of silence. */
@@ -16,7 +17,7 @@ const SILENT_PERIODS = 5;
 
 export class Pace {
   readonly #isCoarse: boolean;
-  /** By instance and statement. The times count from the start of the wait. */
+  /** The latest time and shortest period of each write, by instance and statement. The times count from the start of the wait. */
   readonly #writes = new Map<string, { readonly atMs: number; readonly periodMs: number }>();
   #seenCount: number | undefined;
 
@@ -39,7 +40,7 @@ export class Pace {
     return Math.min(...beating.map(({ periodMs }) => periodMs));
   }
 
-  /** `steps` are all of the experiment so far, and `dateMs` is the services' date. */
+  /** Returns the limits for the next clock step. `steps` are the experiment's service steps so far, and `dateMs` is the services' date. */
   next(steps: readonly ServiceStep[], elapsedMs: number, dateMs: number): { readonly mostMs: number; readonly grainMs: number } {
     const fineMs = Math.min(MINUTE_MS, Math.max(elapsedMs / 50, (elapsedMs - MINUTE_MS) / 4));
     const wantedMs = this.#isCoarse ? elapsedMs / 2 : Math.min(fineMs, this.#shortestHeartbeatMs(steps, elapsedMs) / STEPS_PER_HEARTBEAT);

@@ -24,7 +24,7 @@ const WAITS = {
   SO_RCVTIMEO:
     'setsockopt(pair[0], SOL_SOCKET, SO_RCVTIMEO, &limit, sizeof limit); if (read(pair[0], &count, 1) >= 0 || errno != EAGAIN) return 1',
   'a select that an ignored signal interrupts': 'if (fork() == 0) _exit(sleep(S / 2)); select(0, 0, 0, 0, &limit)',
-  'a sleep that goes on after a handler': 'alarm(S / 2); while (nanosleep(&span, &span) != 0);',
+  'a sleep that resumes after a signal handler': 'alarm(S / 2); while (nanosleep(&span, &span) != 0);',
   'a child process': 'if (fork() == 0) _exit(sleep(S)); wait(0)',
   'a master that reads a file time':
     'int file = fileno(tmpfile()); if (fork() == 0) _exit(sleep(S) + fchmod(file, 1)); sleep(S / 2); wait(0); struct stat info; fstat(file, &info); if (time(0) - info.st_ctime > 60) return 1',
@@ -84,7 +84,7 @@ describe.skipIf((await whyNoSkipping()) !== null)('the skipped clock (needs Linu
     expect([seconds >= WAIT_S - 0.001, seconds < WAIT_S + 60, clock.obstacle], `${seconds} s`).toEqual([true, true, null]);
   });
 
-  it('names a process whose wait it cannot end, and then moves no further', async () => {
+  it('reports a process with an unsupported wait, and then stops skipping', async () => {
     const { run, clock } = await openClock();
     await run(program, String(Object.keys(WAITS).length - 1));
     const { leadMs } = clock;
@@ -98,7 +98,7 @@ describe.skipIf((await whyNoSkipping()) !== null)('the skipped clock (needs Linu
     expect(await run('sh', '-c', script)).toBe('a\nb\nc\n');
   });
 
-  it('moves on although a wait has ended by itself before the first step', async () => {
+  it('still advances if a wait timed out in real time before the first step', async () => {
     const { clock, start } = await openClock();
     const child = start('bash', '-c', 'read -t 0.01 line; echo; read line');
     await once(child.stdout, 'data');
@@ -116,7 +116,7 @@ describe.skipIf((await whyNoSkipping()) !== null)('the skipped clock (needs Linu
     expect(monotonicNs - Number(process.hrtime.bigint())).toBeGreaterThan(86_400e9);
   });
 
-  it('reports the end of its supervisor, which leaves no process behind', async () => {
+  it('reports an error if the supervisor dies, and the traced processes are killed', async () => {
     const { clock, errors, start } = await openClock();
     const child = start('sh', '-c', 'echo; exec sleep 1000');
     await once(child.stdout, 'data');
@@ -125,7 +125,7 @@ describe.skipIf((await whyNoSkipping()) !== null)('the skipped clock (needs Linu
     await expect.poll(() => errors.map(({ message }) => message).join()).toContain('--no-skip-time');
   });
 
-  it('after its input has closed, serves a process until that has shut down, and then ends', async () => {
+  it('after its input closes, the supervisor keeps running until the traced process exits', async () => {
     const { clock, start } = await openClock();
     const supervisor = clock.prefixFor('service')[1];
     const child = start('sh', '-c', 'echo; read line; sleep 0.01; exit 7');

@@ -9,29 +9,29 @@ import { buildSupervisor } from '../../../base/node/native-code.ts';
 const LONGEST_SELF_TEST_MS = 20_000;
 const HOUR_MS = 3_600_000;
 
-/** Resolves with null if the process succeeds, and otherwise with its complaint. */
-async function complaintOf(child: ChildProcessWithoutNullStreams): Promise<string | null> {
+/** Resolves with null if the process succeeds, and otherwise with its error message. */
+async function waitForError(child: ChildProcessWithoutNullStreams): Promise<string | null> {
   let text = '';
   child.stderr.on('data', (data: Buffer) => {
     text += data;
   });
   const [code, signal] = await once(child, 'close').catch((error: Error) => [error.message]);
-  return code === 0 ? null : text.trim().replace(/^skip-time: /, '') || `its supervisor has ended with ${code ?? signal}`;
+  return code === 0 ? null : text.trim().replace(/^skip-time: /, '') || `the clock supervisor exited with ${code ?? signal}`;
 }
 
 export class SkippedClock {
   /** Why time cannot be skipped, as a clause. Null if it can. */
-  obstacle: string | null = 'it was not asked for';
+  obstacle: string | null = 'time skipping was not requested';
   /** How far the services' monotonic clock and date are ahead of Lightcone's. */
   leadMs = 0;
   dateLeadMs = 0;
-  /** Gets the length of each step. */
+  /** Called with the length of each clock step. */
   onStep = (_ms: number): void => undefined;
   #supervisor: { readonly child: ChildProcessWithoutNullStreams; readonly ended: Promise<unknown> } | null = null;
   #onDone = (): void => undefined;
-  #latestOrder = Promise.resolve();
+  #latestCommand = Promise.resolve();
 
-  /** Monotonic. Different sessions agree on it up to their leads. */
+  /** The services' monotonic time. It differs between sessions only by their `leadMs`. */
   get nowMs(): number {
     return performance.timeOrigin + performance.now() + this.leadMs;
   }
@@ -49,9 +49,9 @@ export class SkippedClock {
       this.obstacle = (error as Error).message;
       return;
     }
-    // In a session of its own, so that it still serves the servers while they shut down after Ctrl-C.
+    // Detached, so that the supervisor still serves the servers while they shut down after Ctrl-C.
     const child = spawn(program, [], { cwd: '/', env: {}, detached: true });
-    const ended = complaintOf(child);
+    const ended = waitForError(child);
     const supervisor = { child, ended };
     child.stdin.on('error', () => undefined);
     [this.#supervisor, this.obstacle] = [supervisor, null];
@@ -60,26 +60,26 @@ export class SkippedClock {
     const problem = await Promise.race([ended, this.#runSelfTest(program, ended)]);
     if (problem !== null) await this.close();
     this.obstacle = problem;
-    void ended.then((complaint) => {
-      const message = `time could no longer be skipped (${complaint}), so the services were ended: run again, or add --no-skip-time`;
+    void ended.then((reason) => {
+      const message = `time could no longer be skipped (${reason}), so the services were ended: run again, or add --no-skip-time`;
       if (this.#supervisor === supervisor) fail(new LightconeError('LC_ENVIRONMENT', message));
     });
   }
 
   async #runSelfTest(program: string, supervisorEnded: Promise<string | null>): Promise<string | null> {
-    // Its answer shows that the supervisor is ready.
+    // The answer to this command shows that the supervisor is ready.
     await this.setDateBack();
     if (this.#supervisor?.child.stdout.closed !== false) return supervisorEnded;
     const test = spawn(program, [...this.prefixFor('service').slice(1), program, 'test'], { cwd: '/', env: {} });
-    const [ended, endMs] = [complaintOf(test), performance.now() + LONGEST_SELF_TEST_MS];
+    const [ended, endMs] = [waitForError(test), performance.now() + LONGEST_SELF_TEST_MS];
     while (test.exitCode === null && test.signalCode === null && this.obstacle === null && performance.now() < endMs)
       await this.step(HOUR_MS, 0).then(() => nextTurn());
     const hasTimedOut = test.kill('SIGKILL');
     await this.setDateBack();
-    return this.obstacle ?? (hasTimedOut ? 'its self-test has timed out' : await ended);
+    return this.obstacle ?? (hasTimedOut ? 'the self-test of the clock supervisor timed out' : await ended);
   }
 
-  /** The words that put a command on this clock. Empty if there is no supervisor. */
+  /** The prefix that runs a command on this clock. Empty if there is no supervisor. */
   prefixFor(role: 'service' | 'server'): readonly string[] {
     const { child } = this.#supervisor ?? {};
     return child === undefined ? [] : [child.spawnfile, String(child.pid), role];
@@ -98,9 +98,9 @@ export class SkippedClock {
     this.#onDone();
   }
 
-  /** Resolves with the answer, or when the supervisor has ended. */
-  #order(line: string): Promise<void> {
-    this.#latestOrder = this.#latestOrder.then(() => {
+  /** Sends a command. Resolves when the supervisor has answered or exited. */
+  #send(line: string): Promise<void> {
+    this.#latestCommand = this.#latestCommand.then(() => {
       const { child } = this.#supervisor ?? {};
       if (child === undefined || child.stdout.closed) return;
       child.stdin.write(`${line}\n`);
@@ -108,23 +108,23 @@ export class SkippedClock {
         this.#onDone = resolve;
       });
     });
-    return this.#latestOrder;
+    return this.#latestCommand;
   }
 
   /**
    * Moves to the next deadline, by at most `mostMs`, unless a thread has run since the previous step. Waits shorter than `grainMs` may
-   * end that much too late. Resolves when the threads sleep again, or after a moment.
+   * end up to `grainMs` late. Resolves when the threads sleep again, or after a moment.
    */
   step(mostMs: number, grainMs: number): Promise<void> {
-    return this.#order(`step ${mostMs.toFixed(3)} ${grainMs.toFixed(3)}`);
+    return this.#send(`step ${mostMs.toFixed(3)} ${grainMs.toFixed(3)}`);
   }
 
-  /** The monotonic clock keeps its lead. */
+  /** Resets the services' date to the real date. The monotonic clock stays ahead. */
   setDateBack(): Promise<void> {
-    return this.#order('back');
+    return this.#send('back');
   }
 
-  /** Resolves when the supervisor has ended, which waits for its processes. */
+  /** Resolves when the supervisor has exited. The supervisor first waits for the traced processes. */
   async close(): Promise<void> {
     const supervisor = this.#supervisor;
     this.#supervisor = null;

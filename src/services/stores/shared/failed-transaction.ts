@@ -1,4 +1,4 @@
-/** Lets a transaction fail as after a conflict with another transaction, which its client is expected to retry. */
+/** Fails a transaction as if it had conflicted with another transaction. The client is expected to retry. */
 import type { Channel } from './commit-delay.ts';
 
 /** Ends the transaction at the server instead of sending `request`, and resolves with the answer for the client. */

@@ -128,7 +128,7 @@ export interface DatabaseServer extends ServerQueries {
   readonly wantedName?: string | undefined;
   /** How many statements wait for a lock right now. It is asked every few milliseconds while a statement is unanswered. Redis has no locks. */
   countLockWaits(): Promise<number>;
-  /** Lets the blocked commands with these names time out now. Their deadlines are dates, which are far off once the date is set back. */
+  /** Makes the blocked commands in `verbs` time out now. Their wall-clock deadlines are far off once the date is set back. */
   endBlocking?(verbs: ReadonlySet<string>): Promise<void>;
   /** Starts to record changes. It is called when the services have started, and again only after `reset` or after the stores were closed. */
   openStores(): Promise<readonly Store[]>;

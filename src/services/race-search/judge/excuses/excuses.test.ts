@@ -57,7 +57,7 @@ interface Case {
   /** The second call comes after a pause. */
   readonly paused?: Run;
   readonly actual: Run;
-  /** The step at which that run has stalled on real processes. */
+  /** The step at which the `actual` run stalled on real processes. */
   readonly stalled?: ServiceStep;
 }
 

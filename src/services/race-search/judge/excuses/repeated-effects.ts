@@ -1,18 +1,18 @@
-/** Tells an effect that has happened twice from an effect that is missing or different. */
+/** Distinguishes repeated effects from missing or different effects. */
 import { groupBy } from '../../../../base/core/index.ts';
 import type { Difference, Line } from '../../effects/difference.ts';
 import { changedFields, type Fact } from '../../effects/facts.ts';
 import { isNumber, leavesOf } from '../../effects/values.ts';
 import { EXCUSES, snakeCase } from '../../terms/excuse-table.ts';
 
-/** Equal for the same kind of change to a table or key, and for calls to the same address. */
+/** Returns a key that is equal for the same kind of change to a table or key, and for calls to the same address. */
 export const kindOfEffect = (fact: Fact): string =>
   `${fact.kind} ${fact.kind === 'called' ? fact.title : fact.place} ${fact.kind === 'updated' ? changedFields(fact) : ''}`;
 
 const differsOnlyInNumbers = (line: Line, other: Line): boolean =>
   [...line.leaves].every(([path, text]) => other.leaves.get(path)?.replace(/\d+/g, '#') === text.replace(/\d+/g, '#'));
 
-/** A number has moved further from its old value than in the other run. */
+/** Whether a number changed at least twice as much as in the other run, and in the same direction. */
 function hasMovedFurther({ fact, leaves }: Line, other: Line): boolean {
   const before = leavesOf(fact.before, fact.scope);
   return [...leaves].some(([path, text]) => {

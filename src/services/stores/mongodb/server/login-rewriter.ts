@@ -7,7 +7,7 @@ import { type Document, mongodbSplitter } from '../protocol/messages.ts';
 export function createLoginRewriter(login: MongodbLogin, member: string | null, replicaSet: string): Required<Rewriter> {
   const [requests, replies] = [mongodbSplitter(), mongodbSplitter()];
   const set = member === null ? {} : { setName: replicaSet, hosts: [member], primary: member, me: member };
-  // With `topologyVersion`, a driver lets the server delay each `hello` until a date, and times out once that date is set back.
+  // Drop `topologyVersion`: it makes drivers long-poll `hello`, and that poll times out once the server's date is set back.
   const replaceSet = ({ setName, hosts, primary, me, topologyVersion, ...rest }: Document): Document => ({ ...set, ...rest });
   return {
     fromClient: (piece, sendReply) =>

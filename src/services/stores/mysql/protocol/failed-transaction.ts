@@ -1,4 +1,4 @@
-/** InnoDB rolls the whole transaction of a deadlock's victim back, and answers its statement with error 1213 (SQLSTATE 40001). */
+/** InnoDB rolls back the whole transaction of a deadlock victim, and answers its statement with error 1213 (SQLSTATE 40001). */
 import type { FailTransaction } from '../../shared/failed-transaction.ts';
 import { encodePacket, marks } from './packets.ts';
 import { MysqlWire } from './wire.ts';

@@ -7,7 +7,7 @@ const RAISE = "DO $$BEGIN RAISE serialization_failure USING MESSAGE = 'could not
 const isReady = (message: Buffer): boolean => typeOf(message) === 'Z';
 
 export const failPostgresTransaction: FailTransaction = async (request, isCommit, { exchange }) => {
-  // After a Flush, only the error comes. The client's own Sync gets the ReadyForQuery.
+  // After a Flush, the server sends only the error. ReadyForQuery follows when the client sends its own Sync.
   if (typeOf(request.at(-1) as Buffer) === 'H')
     return (await exchange([...encodeStatement(RAISE), request.at(-1) as Buffer], (message) => typeOf(message) === 'E')).slice(-1);
   const answer = await exchange([query(RAISE)], isReady);
