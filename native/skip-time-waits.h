@@ -87,7 +87,8 @@ static void end_wait(struct thread *t, struct user_regs_struct *r) {
 static void resume_wait(struct thread *t, struct user_regs_struct *r) {
   long error = -r->rax, call = r->orig_rax;
   if (!find_wait(call) || !(error == EINTR || (error >= ERESTARTSYS && error <= ERESTART_RESTARTBLOCK))) return;
-  if (error == EINTR) {
+  // An event loop handles EINTR, and then computes a better timeout than a restart would have.
+  if (error == EINTR && call != SYS_epoll_wait && call != SYS_epoll_pwait && call != SYS_epoll_pwait2) {
     r->rax = -ERESTARTNOHAND;
     ptrace(PTRACE_SETREGS, t->id, 0, r);
   }

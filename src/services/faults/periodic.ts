@@ -10,7 +10,6 @@
 import { groupBy } from '../../base/core/index.ts';
 import { type Experiment, hasMissedAim, type Outcome, type PeriodicSchedule } from '../experiments/index.ts';
 import { hasEffect, type ServiceStep } from '../steps/index.ts';
-import { hasKeys } from '../stores/index.ts';
 import type { CallFault, FaultSearch } from './fault.ts';
 
 const MINUTE_MS = 60_000;
@@ -24,9 +23,9 @@ const JOB_MS = 9500;
 const MOST_JOBS = 6;
 
 const serviceOf = ({ signature }: ServiceStep): string => signature.split(' ', 1).join();
-/** Deletes and key-value writes are assumed to be harmless to repeat. */
+/** Deletes are harmless to repeat. */
 const canBeDuplicated = (step: ServiceStep): boolean =>
-  hasEffect(step) && !hasKeys(step.peer) && (step.kind === 'call' || step.accesses.some(({ action }) => action !== 'delete'));
+  hasEffect(step) && (step.kind === 'call' || step.accesses.some(({ action }) => action !== 'delete'));
 
 /** One schedule for each moment at which a service with several instances begins new work. */
 function jobsIn({ steps: all }: Outcome, steps: readonly ServiceStep[]): readonly PeriodicSchedule[] {

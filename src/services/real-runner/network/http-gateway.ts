@@ -48,6 +48,8 @@ export class HttpGateway {
   readonly #parts: GatewayParts;
   readonly #instance: TappedInstance;
   readonly #server: Server;
+  /** The hosts whose certificate the instance has accepted. */
+  readonly #trusted = new Set<unknown>();
 
   constructor(parts: GatewayParts, instance: TappedInstance) {
     this.#parts = parts;
@@ -65,13 +67,11 @@ export class HttpGateway {
     socket.setNoDelay(true);
     if (!this.#parts.isTlsPort(port)) return void this.#server.emit('connection', socket);
     const secure = acceptTls(socket, this.#parts.authority, host);
-    let isTrusted = false;
-    secure.once('secure', () => {
-      isTrusted = true;
-    });
+    const nameOf = (): unknown => (secure as { readonly servername?: unknown }).servername;
+    secure.once('secure', () => this.#trusted.add(nameOf()));
     secure.once('close', () => {
-      const { servername } = secure as { readonly servername?: unknown };
-      if (!isTrusted && typeof servername === 'string') this.#parts.outside.distrusted.add(servername);
+      // A restart may also end a handshake.
+      if (!this.#trusted.has(nameOf()) && typeof nameOf() === 'string') this.#parts.outside.distrusted.add(String(nameOf()));
     });
     this.#server.emit('connection', secure);
   }
