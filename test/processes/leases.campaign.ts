@@ -40,6 +40,26 @@ describe.skipIf(cannotSkip)('with skipped time', { timeout: 400_000 }, () => {
     ]);
   });
 
+  const loginFor = (minutes: number) => ({
+    prepare({ state }) {
+      const encode = (claims: object) => Buffer.from(JSON.stringify(claims)).toString('base64url');
+      state.token = `${encode({ alg: 'HS256' })}.${encode({ exp: Math.floor(Date.now() / 1000) + 60 * minutes })}.signature`;
+    },
+  });
+  const lockedFor = (lease: string) =>
+    service(`const won = await sql("UPDATE leader SET until = now() + '${lease}' WHERE name = '' AND until <= now() RETURNING 1");
+      if (won.length > 0) { await bank('charges'); await sql("UPDATE leader SET name = 'paid'"); }`) + BANK;
+
+  it.each([
+    ['a lock of 10 min', lockedFor('10 min'), ['race:buy+buy:bank.example (expired lock)'], 'race'],
+    ['the 30 min lease of a job', worker('30 min', FINISH), ['retry:buy:pages (expired lease)'], 'race'],
+    ['a lock of 15 min', lockedFor('15 min'), [], 'not-reached'],
+  ])('with a login of 15 min, the stall for %s is judged or listed as not reached', async (_, server, expected, state) => {
+    const result = await searchWithSkipping(filesOf(server), loginFor(15), { interruptions: ['stall', 'stalled-overlap'] });
+    expect(verdictOf(result)).toEqual(expected);
+    expect(result.places?.filter(({ kind }) => kind === 'stall').map((place) => place.state)).toEqual([state]);
+  });
+
   it('a race in a job is found although the poller remembers a date that has been set back', async () => {
     const server = `${ENQUEUE} let dueMs = 0; setInterval(async () => { if (Date.now() < dueMs) return; dueMs = Date.now() + 500;
       for (const job of await sql('DELETE FROM jobs WHERE id = (SELECT min(id) FROM jobs) RETURNING id')) { ${LOST_UPDATE} } }, 100);`;
@@ -57,11 +77,13 @@ describe.skipIf(cannotSkip)('with skipped time', { timeout: 400_000 }, () => {
     setInterval(elect, 10_000); setInterval(() => ${guard} && sql('INSERT INTO pages SELECT count(*) FROM jobs'), 3_600_000);`;
 
   it('an hourly job is reported if every instance runs it, but not if only a leader with a short lease does', async () => {
-    const results = ['true', 'isLeader'].map((guard) => searchWithSkipping(filesOf(hourly(guard)), {}, { only: 'periodic' }));
-    expect((await Promise.all(results)).map(({ findings }) => findings.map(({ name }) => name.replace(/:[^:]+:/, ':')))).toEqual([
-      ['periodic:pages'],
-      [],
+    const buggy = await searchWithSkipping(filesOf(hourly('true')), {}, { only: 'periodic' });
+    expect(buggy.findings.map(({ name, isOtherRace }) => [name.replace(/:[^:]+:/, ':'), isOtherRace])).toEqual([
+      ['periodic:pages', undefined],
     ]);
+    const only = buggy.findings[0]?.name;
+    const fixed = await searchWithSkipping(filesOf(hourly('isLeader')), {}, { only });
+    expect([verdictOf(fixed), fixed.gone?.name]).toEqual([[], only]);
   });
 
   it('without skipping, the search says once what it leaves out', async () => {

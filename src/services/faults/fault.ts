@@ -57,6 +57,7 @@ export interface OverlapSearch {
   /** In that overlap, the other call was blocked or refused. */
   readonly meetsLock: boolean;
   readonly timing: Timing;
+  hasLostLogin(outcome: Outcome): boolean;
   /** Runs the overlap, and starts the other call after the first call has been held for `leadMs`. */
   attempt(leadMs: number): Work<Outcome | null>;
 }

@@ -53,8 +53,10 @@ const formatDuration = (ms: number): string =>
 
 function* cases(search: FaultSearch): ReturnType<CallFault['cases']> {
   const day = withSchedule(search.afterAllOperations(), { kind: 'periodic', travelMs: DAY_MS });
-  const outcome = yield* search.run(day);
-  if (outcome.heldMs < DAY_MS - MINUTE_MS)
+  const outcome = yield* search.attempt(day);
+  if (outcome === null) return;
+  if (outcome.heldMs < MINUTE_MS) search.addLimit('periodic work, because a process never paused long enough to skip time');
+  else if (outcome.heldMs < DAY_MS - MINUTE_MS)
     search.addLimit(`periodic work more than ${formatDuration(outcome.heldMs)} ahead, which took too long to reach`);
   const jobs = jobsIn(outcome, search.stepsOf(outcome));
   if (jobs.length > MOST_JOBS) search.addLimit(`${jobs.length - MOST_JOBS} of ${jobs.length} periodic jobs (those that fire first)`);
@@ -89,6 +91,7 @@ export const periodic: CallFault<PeriodicSchedule> = {
     return { ...result, heldMs };
   },
   *judge({ experiment }, oracle) {
+    if (experiment.schedule.aim === undefined) return null;
     const single = yield* oracle.run(withSchedule(experiment, { ...experiment.schedule, hasOneInstance: true }));
     if (hasMissedAim(single.experiment, single.outcome)) return null;
     return yield* oracle.expectNoDuplicates(single, experiment.schedule.data ?? []);

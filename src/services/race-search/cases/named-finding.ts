@@ -13,6 +13,10 @@ export interface NamedFinding {
 /** Whether this is the name of a periodic finding, which contains a service instead of operations. */
 export const namesPeriodicWork = (name = ''): boolean => /^periodic(:|$)/.test(name);
 
+/** Splits a name such as `periodic:SERVICE:PLACE`. Returns null for any other name. */
+export const parsePeriodicName = (name = ''): NamedFinding | null =>
+  namesPeriodicWork(name) ? { name, kind: 'periodic', operations: [], suffix: name.split(':').slice(2).join(':') } : null;
+
 export const KINDS_WITH_OPERATIONS = ['race', ...faultFindingKinds.filter((kind) => !namesPeriodicWork(kind)), 'answer', 'error'];
 
 /** The name of an operation may itself contain `+` and `:`, so the longest that fits is taken. */

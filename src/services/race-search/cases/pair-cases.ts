@@ -42,7 +42,8 @@ function* holdCases(context: CaseContext, group: Experiment, held: Trial, other:
     const withoutRoutine = (each: Outcome): Outcome => ({ ...each, steps: survey.stepsOf(each) });
     const runs = { alone: withoutRoutine(held.outcome), other: withoutRoutine(other.outcome), overlap: withoutRoutine(outcome) };
     const attempt = (leadMs: number): Work<Outcome | null> => context.attempt(overlapAt(context, group, step, [a, b], [other], { leadMs }));
-    for (const fault of overlapFaults) yield* fault.casesAt(step, { ...runs, meetsLock, timing: survey.timing, attempt });
+    const hasLostLogin = (each: Outcome): boolean => context.outcomes.hasLostLogin(each);
+    for (const fault of overlapFaults) yield* fault.casesAt(step, { ...runs, meetsLock, timing: survey.timing, hasLostLogin, attempt });
     if (a.operation !== b.operation && context.hasFinding(b.operation, b.operation)) continue;
     if (meetsLock && !step.isInTransaction) yield* context.attempt(overlapAt(context, group, step, three, [other]));
     if (isRepeated || (outcome.wasBlocked && !step.isInTransaction))

@@ -214,10 +214,12 @@ export function* diagnose(survey: Survey, conflict: Conflict, solos: readonly Tr
     return { objection, party, other, kind: 'shared connection', first: undefined, harmful: nested };
   const poll = blamedPollOf(objection);
   if (poll !== undefined) return { objection, ...diagnoseWait(poll, [party, other]) };
-  const sharesMemory = !(cycle?.hasDamage && cycle.opening.kind === 'rw') && (yield* needsOneProcess(survey, conflict));
+  const stallCause = trial.outcome.stall && overlapFaultOf(trial.experiment)?.cause;
+  const sharesMemory = !stallCause && !(cycle?.hasDamage && cycle.opening.kind === 'rw') && (yield* needsOneProcess(survey, conflict));
   if (cycle !== undefined && !sharesMemory) return { objection, ...diagnoseCycle(survey, conflict, cycle) };
   const [before, after] = aroundHit(party, trial);
   const harmful = after.find((step) => isDamaging(objection, step));
+  if (stallCause) return { objection, party, other, kind: stallCause, first: before.findLast(isWrite), harmful: harmful ?? before.at(-1) };
   if (!sharesMemory) return { objection, party, other, kind: 'not found', first: undefined, harmful };
   return { objection, party, other, kind: 'shared memory', first: before === after ? undefined : before.at(-1), harmful };
 }

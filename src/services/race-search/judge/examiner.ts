@@ -119,7 +119,8 @@ export class Examiner {
       }
       if (yield* this.#staysTheSame(suspicion, each)) continue;
       const { outcome, verdict } = yield* this.judge(each);
-      if (this.#knowledge.outcomes.hasLostLogin(outcome)) return null;
+      // Many logins last 15 min, so the slowest sweep is only a further chance for the service.
+      if (this.#knowledge.outcomes.hasLostLogin(outcome)) return later.indexOf(each) < 2 ? null : [suspicion];
       // After a longer wait, a late retry may turn a missing effect into a repeated effect.
       if (suspicion.excuse === 'missing-effect' && verdict.some(({ excuse }) => excuse === undefined)) return verdict;
       if (verdict.some(lasts) || hasMissedAim(each, outcome)) continue;

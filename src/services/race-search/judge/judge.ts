@@ -140,7 +140,9 @@ export class Judge {
 
   /** Null if a serial run explains the experiment, with the allowed excuses. */
   *judge(): Work<Objection | null> {
-    const { outcome } = this.#trial;
+    const { experiment, outcome } = this.#trial;
+    // A holder that has timed out no longer uses its lock. The fault `timeout` judges what follows.
+    if (outcome.stall === 'gave-up' && overlapFaultOf(experiment) !== undefined) return null;
     const objection = yield* this.#judgeOnce();
     if (objection === null || outcome.stall === undefined) return objection;
     const remaining = (yield* this.#learnIdleEffects(objection)) ? yield* this.#judgeOnce() : objection;

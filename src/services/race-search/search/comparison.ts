@@ -4,7 +4,7 @@ import { hash } from 'node:crypto';
 import { plural } from '../../../verdicts/report/index.ts';
 import { describeReplayFailures, type Experiment, type ExperimentWorker, type Runner, type Work } from '../../experiments/index.ts';
 import { faultOf } from '../../faults/index.ts';
-import { parseFindingName } from '../cases/named-finding.ts';
+import { parseFindingName, parsePeriodicName } from '../cases/named-finding.ts';
 import { comparesRaces, listUnits, type Unit } from '../cases/units.ts';
 import { Effects } from '../effects/effects.ts';
 import { labelOfExperiment } from '../judge/finding.ts';
@@ -71,7 +71,7 @@ export class Comparison {
       isAccepted: (name) => acceptedReason(program.accept, name) !== undefined,
     };
     this.#survey = new Survey(this.#knowledge, runner, program, request);
-    const named = parseFindingName(request.only, program);
+    const named = parseFindingName(request.only, program) ?? parsePeriodicName(request.only);
     this.#fixCheck = named && new FixCheck(this.#survey, named);
     this.#units = new UnitRunner(this.#survey, request, this.#fixCheck);
     this.#order = new SearchOrder(this.#survey, this.#units, program, request, extent);

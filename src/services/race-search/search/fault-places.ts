@@ -1,6 +1,6 @@
 /** Lists a place in the report for each step at which a stall, a failure or a periodic job was tried. */
 import { getOrCreate } from '../../../base/core/index.ts';
-import { hasMissedAim } from '../../experiments/index.ts';
+import { type Experiment, hasMissedAim } from '../../experiments/index.ts';
 import { FAULTS } from '../../faults/index.ts';
 import type { ServiceStep } from '../../steps/index.ts';
 import { routeOf } from '../confirmation/requests.ts';
@@ -14,21 +14,26 @@ interface Entry extends Pick<Place, 'kind' | 'operations'> {
   readonly label: string;
   readonly signature: string;
   step: ServiceStep | undefined;
+  /** An experiment at this place was not judged, because its login had expired. */
+  hasLostLogin?: boolean;
   readonly objections: Objection[];
 }
+
+const placeKindOf = (experiment: Experiment): Place['kind'] | undefined => FAULTS.find((fault) => fault.isIn(experiment))?.placeKind;
 
 export class FaultPlaces {
   readonly #entries = new Map<string, Entry>();
 
-  note({ experiment, outcome }: Trial, verdict: readonly Objection[]): void {
+  note({ experiment, outcome }: Trial, verdict: readonly Objection[], hasLostLogin: boolean): void {
     const { schedule, calls } = experiment;
-    const kind = FAULTS.find((fault) => fault.isIn(experiment))?.placeKind;
+    const kind = placeKindOf(experiment);
     const signature = 'aim' in schedule ? schedule.aim?.signature : schedule.kind === 'overlap' ? schedule.hold.aim.signature : undefined;
     if (kind === undefined || signature === undefined) return;
     const [label, operations] = [labelOfExperiment(experiment), calls.slice(0, 1).map(({ operation }) => operation)];
     const create = (): Entry => ({ kind, operations, label, signature, step: undefined, objections: [] });
     const entry = getOrCreate(this.#entries, `${kind} ${operations} ${signature}`, create);
     if (!hasMissedAim(experiment, outcome)) entry.step ??= outcome.hit?.step;
+    entry.hasLostLogin ||= hasLostLogin;
     entry.objections.push(...verdict);
   }
 
@@ -38,16 +43,20 @@ export class FaultPlaces {
     review: readonly ReviewItem[],
     doubts: ReadonlyMap<string, string>,
   ): Place[] {
-    return Array.from(this.#entries.values(), ({ kind, operations, label, signature, step, objections }): Place => {
+    return Array.from(this.#entries.values(), ({ kind, operations, label, signature, step, objections, hasLostLogin }): Place => {
       const names = objections.map(nameOf);
       const unexcused = objections.flatMap((each) => (each.excuse === undefined ? nameOf(each) : []));
-      const finding = findings.find((each) => withAliases(each).some((name) => unexcused.includes(name)));
+      const isShownHere = ({ evidence }: ComparisonFinding): boolean =>
+        objections.length > 0 && placeKindOf(evidence.experiment) === kind && evidence.outcome?.hit?.step.signature === signature;
+      const finding = findings.find((each) => withAliases(each).some((name) => unexcused.includes(name))) ?? findings.find(isShownHere);
       const item = review.find((each) => withAliases(each).some((name) => names.includes(name)));
       const isInDoubt = finding?.isUnconfirmed === true || unexcused.some((name) => doubts.has(name));
       const obstacle =
         step === undefined
           ? OBSTACLES['missed-step']
-          : { ...OBSTACLES.unconfirmed, action: `try it alone with \`--only ${unexcused[0]}\`` };
+          : isInDoubt
+            ? { ...OBSTACLES.unconfirmed, action: `try it alone with \`--only ${finding?.name ?? unexcused[0]}\`` }
+            : OBSTACLES['short-login'];
       const traced = finding?.evidence.outcome?.steps.find((each) => each.signature === signature && each.line);
       return {
         kind,
@@ -57,7 +66,7 @@ export class FaultPlaces {
         source: traced?.line ?? step?.line ?? null,
         following: [],
         rivals: [],
-        ...(step === undefined || isInDoubt
+        ...(step === undefined || isInDoubt || (hasLostLogin && finding === undefined)
           ? { state: 'not-reached', obstacle }
           : finding === undefined
             ? { state: 'tried', ...(item && { review: item.name }) }

@@ -92,8 +92,12 @@ export class FixCheck {
       this.#findDoubt();
     if (doubt !== null) return { ...answered, gaps: [`it is not known whether ${name} is fixed, because ${doubt}`] };
     if (this.namesFinding) return { ...answered, gone: { name, orders: this.#orders.size } };
-    const note = `${labelOf(this.#named.operations)} gave no finding in ${plural(this.#orders.size, 'order')}`;
+    const note = `${this.#label} gave no finding in ${plural(this.#orders.size, 'order')}`;
     return { ...result, notes: [...result.notes, note] };
+  }
+
+  get #label(): string {
+    return this.#named.kind === 'periodic' ? 'periodic work' : labelOf(this.#named.operations);
   }
 
   get #asksForItem(): boolean {
@@ -117,8 +121,8 @@ export class FixCheck {
     const { profiles, failures } = this.#survey;
     const failing = operations.find((operation) => !profiles.has(operation));
     if (failing !== undefined) return `${failing} never succeeded (${failures.get(failing) ?? 'it does not replay'})`;
-    const label = labelOf(operations);
-    const ifIntended = `If that is intended, ask for ${kind === 'error' ? 'race' : kind}:${label}`;
+    const label = this.#label;
+    const ifIntended = `If that is intended, ask for ${kind === 'periodic' ? kind : `${kind === 'error' ? 'race' : kind}:${label}`}`;
     const idle = operations.find((operation) => this.#changesNothing(operation));
     if (idle !== undefined && profiles.get(idle)?.paths.flat().length === 0) return `${idle} does nothing`;
     if (idle !== undefined && (kind === 'error' || this.#namesData)) return `${idle} changes nothing. ${ifIntended}`;
@@ -147,6 +151,7 @@ export class FixCheck {
 
   #describeNoOrders(label: string): string {
     const { kind, operations } = this.#named;
+    if (kind === 'periodic') return 'no periodic work ran, which needs the fault calendar and two instances';
     if (isKindOfRepetition(kind)) return `${label} was not delivered again, which needs its name in \`atLeastOnce\``;
     if (operations.length === 1) return `${label} was not interrupted, which needs a write and a fault such as kill or reset`;
     return `the calls of ${label} never overlapped`;

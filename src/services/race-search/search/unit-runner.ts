@@ -339,9 +339,10 @@ export class UnitRunner {
     if (this.#runner.servesInTurn && faultOf(experiment) === undefined && overlapsOnOneInstance(experiment)) return null;
     const { outcome, verdict } = yield* this.#examiner.judge(experiment, this.findings.listedGuessesFor(experiment), true);
     this.#fixCheck?.record({ experiment, outcome });
-    if (this.#runner.isRealTime) this.faultPlaces.note({ experiment, outcome }, verdict);
+    const hasLostLogin = this.#knowledge.outcomes.hasLostLogin(outcome);
+    if (this.#runner.isRealTime) this.faultPlaces.note({ experiment, outcome }, verdict, hasLostLogin);
     if (hasMissedAim(experiment, outcome)) this.#missedAims.add(JSON.stringify(experiment));
-    if (this.#knowledge.outcomes.hasLostLogin(outcome)) this.#withoutLogin.add(state.label);
+    if (hasLostLogin) this.#withoutLogin.add(state.label);
     const overlapped = experiment.schedule.kind === 'together' ? outcome.steps.filter(cannotBeHeld) : (outcome.hit?.step ?? []);
     if (faultOf(experiment) === undefined)
       for (const step of [overlapped].flat()) this.#survey.cycles.noteOverlap(state.label, { step, cycles: [] });

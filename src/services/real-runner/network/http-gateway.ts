@@ -50,12 +50,14 @@ export class HttpGateway {
   readonly #server: Server;
   /** The hosts whose certificate the instance has accepted. */
   readonly #trusted = new Set<unknown>();
+  readonly #handshakeEnds = new WeakMap<Socket, () => void>();
 
   constructor(parts: GatewayParts, instance: TappedInstance) {
     this.#parts = parts;
     this.#instance = instance;
     this.#server = createServer({ keepAliveTimeout: 0, noDelay: true }, (incoming, outgoing) => void this.#serve(incoming, outgoing));
     this.#server.on('connect', ({ url = '' }: IncomingMessage, socket: Socket) => {
+      this.#handshakeEnds.get(socket)?.();
       const target = URL.canParse(`tunnel://${url}`) ? new URL(`tunnel://${url}`) : undefined;
       socket.on('error', () => undefined).write('HTTP/1.1 200 OK\r\n\r\n');
       this.accept(socket, Number(target?.port), target?.hostname);
@@ -65,7 +67,7 @@ export class HttpGateway {
   /** `port` and `host` are those that the client means. */
   accept(socket: Socket, port: number, host?: string): void {
     socket.setNoDelay(true);
-    if (!this.#parts.isTlsPort(port)) return void this.#server.emit('connection', socket);
+    if (!this.#parts.isTlsPort(port)) return this.#open(socket);
     const secure = acceptTls(socket, this.#parts.authority, host);
     const nameOf = (): unknown => (secure as { readonly servername?: unknown }).servername;
     secure.once('secure', () => this.#trusted.add(nameOf()));
@@ -73,12 +75,18 @@ export class HttpGateway {
       // A restart may also end a handshake.
       if (!this.#trusted.has(nameOf()) && typeof nameOf() === 'string') this.#parts.outside.distrusted.add(String(nameOf()));
     });
-    this.#server.emit('connection', secure);
+    this.#open(secure);
+  }
+
+  #open(socket: Socket): void {
+    this.#handshakeEnds.set(socket, this.#parts.tap.expectCall(socket));
+    this.#server.emit('connection', socket);
   }
 
   async #serve(incoming: IncomingMessage, outgoing: ServerResponse): Promise<void> {
     const { socket } = incoming;
     this.#parts.tap.incompleteCallCount++;
+    this.#handshakeEnds.get(socket)?.();
     const given = await readRequest(incoming).finally(() => this.#parts.tap.incompleteCallCount--);
     const base = `${socket instanceof TLSSocket ? 'https' : 'http'}://${incoming.headers.host}`;
     const url = given && URL.canParse(base) ? new URL(given.path.startsWith('/') ? base + given.path : given.path, base) : null;

@@ -15,6 +15,7 @@ const LONGEST_SUBJECT = 200;
 /** `port` is the one that the client means. */
 export function acceptMail({ tap, outside, authority }: GatewayParts, instance: TappedInstance, socket: Socket, port: number): void {
   let stream = socket;
+  const endHandshake = tap.expectCall(socket);
   const read = (data: Buffer): void => session.read(data);
   const startTls = (): void => {
     stream.off('data', read);
@@ -24,6 +25,7 @@ export function acceptMail({ tap, outside, authority }: GatewayParts, instance: 
   const submit = async (envelope: Envelope): Promise<void> => {
     const link = tap.open(instance, MAIL);
     link.clientPort = socket.remotePort;
+    endHandshake();
     const mail = await parseMail(envelope).catch(() => null);
     if (mail === null) {
       tap.links.delete(link);

@@ -4,6 +4,7 @@
  * No statement names its request. But only one call moves at a time, and each instance has listeners of its own. So a statement belongs
  * to a request that its instance is serving, unless `Routine` takes it for a poll. All others are background work.
  */
+import type { Socket } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 
 import { isFailure, type OpenRequest, type Patcher, StepControl, type StepFailure, type TracedStep } from '../../experiments/index.ts';
@@ -78,6 +79,9 @@ export interface Asked {
   /** Present if the request has to fail instead of reaching its peer. */
   readonly failure?: StepFailure | undefined;
 }
+
+/** A connection that has sent no request after this much real time was opened in advance. */
+const LONGEST_HANDSHAKE_MS = 1000;
 
 export class Tap {
   readonly control: StepControl;
@@ -176,6 +180,19 @@ export class Tap {
     const link = { instance, peer, isAwaiting: true, askedMs: performance.now(), isForRequest: false, holds: 0 };
     this.links.add(link);
     return link;
+  }
+
+  /** A new outside connection counts as an incomplete call until its first request begins. Call the result at that moment. */
+  expectCall(socket: Socket): () => void {
+    let isExpected = true;
+    const end = (): void => {
+      this.incompleteCallCount -= Number(isExpected);
+      isExpected = false;
+    };
+    this.incompleteCallCount++;
+    socket.once('close', end);
+    setTimeout(end, LONGEST_HANDSHAKE_MS).unref();
+    return end;
   }
 
   /** The service has closed the connection. */

@@ -27,6 +27,8 @@ export interface CallerParts {
   /** The instance that comes so many places after this one in its service. */
   instanceAfter(instance: Instance, offset: number): Instance;
   isComputing(): boolean;
+  /** Reads the services' date. */
+  dateMs(): number;
   /** Something has happened that a schedule may wait for. */
   changed(): void;
   /** Ends the search. */
@@ -58,6 +60,8 @@ export class Caller implements GatedClient {
   readonly recordedRequests: Exchange[] = [];
   /** It has got a page of HTML, whose text is not compared. */
   hasGotPage = false;
+  /** The services' date when the latest request was sent. */
+  sentAtMs = 0;
   readonly #call: OperationCall;
   readonly #parts: CallerParts;
   readonly #random: Choices;
@@ -136,6 +140,7 @@ export class Caller implements GatedClient {
     if (this.answer !== null || (isLast && (this.#loses === 'request' || this.sent >= this.#allowed))) return null;
     this.#startMs ??= performance.now();
     this.sent++;
+    this.sentAtMs = this.#parts.dateMs();
     const delivery = this.#deliver(exchange, isLast);
     this.#open.add(delivery);
     this.#latest = await delivery;

@@ -335,7 +335,8 @@ export class RealRunner implements Runner {
     if (stage.isSpoiled || mustRepeat || hasLateFile) return null;
     const { logins } = session.test;
     if (logins === null) return { outcome, isFresh };
-    const prepared = { texts: logins.texts, hasExpired: logins.hasExpired(stage.groupEndMs), mayBeGone: hasLostProcess };
+    const loginNeededMs = outcome.stall === undefined || experiment.probes.length > 0 ? stage.groupEndMs : stage.lastRequestMs;
+    const prepared = { texts: logins.texts, hasExpired: logins.hasExpired(loginNeededMs), mayBeGone: hasLostProcess };
     if (this.#start !== null && experiment.start !== undefined) {
       const replayFailures = this.#start.failures ?? {};
       return (await this.#holdsOnStart(this.#start, experiment, outcome, wasRestarted))

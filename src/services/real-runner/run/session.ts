@@ -378,6 +378,7 @@ export class Session {
         const all = this.#instancesOf(instance.service);
         return all[(all.indexOf(instance) + offset) % all.length] as Instance;
       },
+      dateMs: () => this.deployment.clock.dateMs,
       isComputing: () => this.waiting.isComputing,
       changed: () => this.waiting.changed(),
       fail: (error) => this.#failure.abort(error),

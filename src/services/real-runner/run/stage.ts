@@ -82,6 +82,11 @@ export class RealStage implements Stage {
     return this.#session.deployment.clock.dateMs;
   }
 
+  /** The date at which the group sent its last request. A login has to last until then, and not through a stall that follows. */
+  get lastRequestMs(): number {
+    return Math.max(0, ...Array.from(this.#callers.values(), ({ sentAtMs }) => sentAtMs));
+  }
+
   get contents(): Contents {
     return this.#session.contents as Contents;
   }
