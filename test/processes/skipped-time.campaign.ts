@@ -43,11 +43,10 @@ async function check(cwd: string, variables: object): Promise<readonly string[]>
 describe.skipIf((whyNoFence() ?? (await whyNoSkipping())) !== null).each(Object.entries(LANGUAGES))(
   'in %s',
   (language, [tool, ...args]) => {
-    it.for(Object.entries(FINDINGS))(
+    it.skipIf(programPath(tool) === null).for(Object.entries(FINDINGS))(
       'the %s bug is found, and the fixed version passes',
       { timeout: 400_000 },
       async ([bug, finding], test) => {
-        if (programPath(tool) === null) test.skip(`${tool} is not installed`);
         const cwd = writeProject({});
         cpSync(join(import.meta.dirname, 'skipped-time'), cwd, { recursive: true });
         execFileSync(tool, args, { cwd, env: { ...process.env, CGO_ENABLED: '0' } });

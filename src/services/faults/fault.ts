@@ -29,6 +29,8 @@ export type FaultCause =
   | 'retried transaction'
   | 'job on each instance';
 
+export type FaultPlaceKind = 'stall' | 'failure' | 'periodic';
+
 /** An experiment with its outcome. */
 export interface Trial<S extends Schedule = Schedule> {
   readonly experiment: Experiment & { readonly schedule: S };
@@ -42,7 +44,7 @@ export interface Fault {
   /** If the runner lacks `ability`, the report lists the operations as not tested, followed by the phrase `words`. */
   readonly needs: { readonly ability: Ability; readonly words: string };
   /** On real processes, the list of places has an entry of this kind for each step at which the fault was tried. */
-  readonly placeKind?: 'stall' | 'failure' | 'periodic';
+  readonly placeKind?: FaultPlaceKind;
   /** The fault never drops the answer to a successful step, so the service has no reason to send a notification twice. */
   readonly losesNoAnswer?: true;
   isIn(experiment: Experiment): boolean;

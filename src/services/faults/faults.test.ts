@@ -222,7 +222,16 @@ function leadsAt(step: ServiceStep, more: Partial<OverlapSearch>, result: Partia
     return known(blocked);
   };
   resultOf(
-    stalledOverlap.casesAt(step, { alone: blocked, other: blocked, overlap: blocked, meetsLock: true, timing: TIMING, attempt, ...more }),
+    stalledOverlap.casesAt(step, {
+      alone: blocked,
+      other: blocked,
+      overlap: blocked,
+      meetsLock: true,
+      timing: TIMING,
+      attempt,
+      hasLostLogin: () => false,
+      ...more,
+    }),
   );
   return leads;
 }

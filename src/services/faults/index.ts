@@ -1,5 +1,16 @@
 /** The faults of the race search. Each defines its target steps, its injection, its reference runs and its report text. */
-export type { Attempts, CallFault, FaultCause, FaultFailure, FaultWords, OperationProfile, Oracle, OverlapFault, Trial } from './fault.ts';
+export type {
+  Attempts,
+  CallFault,
+  FaultCause,
+  FaultFailure,
+  FaultPlaceKind,
+  FaultWords,
+  OperationProfile,
+  Oracle,
+  OverlapFault,
+  Trial,
+} from './fault.ts';
 export { faultFindingKinds } from './fault.ts';
 export { isWriting } from './interruption.ts';
 export { noRequestToRepeat } from './redelivery/cases.ts';

@@ -2,7 +2,7 @@
 import { intersects } from '../dependencies/index.ts';
 import { type Experiment, type Outcome, type RecordedOperations, SKIPPED_TIME_ABILITIES } from '../experiments/index.ts';
 import { FAULTS } from '../faults/index.ts';
-import { Comparison, type ComparisonFinding, hasPendingRemedy } from '../race-search/index.ts';
+import { Comparison, type ComparisonFinding, type ComparisonResult, hasPendingRemedy } from '../race-search/index.ts';
 import { Limits, type ObservedRunner } from './limits.ts';
 import { compareInSessions } from './parallel/compare-in-sessions.ts';
 import type { RealFinding, RealResult, SearchOptions, TimelineStep } from './results.ts';
@@ -37,6 +37,19 @@ function timelineOf(
     }));
 }
 
+/** Says what the search left out because time could not be skipped. That is a gap if `only` asks for periodic work. */
+function describeMissingSkips(
+  { withoutSkipping }: Limits,
+  { findings, leftOut }: ComparisonResult,
+  { interruptions, only }: SearchOptions,
+): Record<'gaps' | 'notTested', readonly string[]> {
+  const needsSkipping = FAULTS.some(({ name, needs }) => interruptions.includes(name) && SKIPPED_TIME_ABILITIES.includes(needs.ability));
+  if (withoutSkipping === null || !needsSkipping || leftOut !== undefined) return { gaps: [], notTested: [] };
+  return findings.length === 0 && only?.startsWith('periodic') === true
+    ? { gaps: [`the search could not try ${withoutSkipping}`], notTested: [] }
+    : { gaps: [], notTested: [withoutSkipping] };
+}
+
 export async function compare(
   session: Session,
   runner: ComparedRunner,
@@ -64,30 +77,14 @@ export async function compare(
     const seesNoData = sqliteGaps.size > 0 && program.databases.length === 0 && !deployment.sqlite.isCompared;
     // Only the runs that confirm a finding are traced.
     const lacksLines = result.findings.some((each) => !each.isUnconfirmed && each.cause?.statements.some(({ source }) => !source));
-    const needsSkipping = FAULTS.some(
-      ({ name, needs }) => options.interruptions.includes(name) && SKIPPED_TIME_ABILITIES.includes(needs.ability),
-    );
-    const skippingLimits = needsSkipping && result.leftOut === undefined ? [limits.withoutSkipping ?? []].flat() : [];
-    const isMissingRequestedCheck = result.findings.length === 0 && options.only?.startsWith('periodic') === true;
+    const skipping = describeMissingSkips(limits, result, options);
     return {
       ...result,
       notes: [...result.notes, ...(lacksLines ? [explainMissingLines(deployment.instances, program.services)] : [])],
       findings: result.findings.map(withRun),
       // Data that is not compared explains the other gaps.
-      gaps: [
-        ...new Set([
-          ...sqliteGaps,
-          ...(seesNoData ? [] : result.gaps),
-          ...limits.gaps,
-          ...(isMissingRequestedCheck ? skippingLimits.map((text) => `the search could not try ${text}`) : []),
-        ]),
-      ],
-      notTested: [
-        ...result.notTested,
-        ...(isMissingRequestedCheck ? [] : skippingLimits),
-        ...limits.notTested,
-        ...limits.describeMissedTables(recorded),
-      ],
+      gaps: [...new Set([...sqliteGaps, ...(seesNoData ? [] : result.gaps), ...limits.gaps, ...skipping.gaps])],
+      notTested: [...result.notTested, ...skipping.notTested, ...limits.notTested, ...limits.describeMissedTables(recorded)],
       generalLimits: [...limits.general, ...(result.generalLimits ?? [])],
       servers: [...Array.from(deployment.servers.values(), ({ label }) => label), ...(deployment.sqlite.isCompared ? ['SQLite'] : [])],
     };

@@ -100,7 +100,9 @@ function limitAsked(args: Arguments): number {
 /** `defined`: the `faults` of the definition, if it names any. Throws LC_USAGE. */
 export function searchAsked(args: Arguments, defined: readonly ProgramFault[] | undefined): SearchAsked {
   const faults = args.has('faults') ? faultsAsked(args.text('faults'), allProgramFaults) : defined;
-  const simulated = faults?.filter((kind) => faultsAskedBy([kind], ABILITIES).length === 0).join(', ') ?? '';
+  // A partition asks for stalls, but those do not replace it.
+  const isSimulated = (kind: ProgramFault): boolean => kind === 'partition' || faultsAskedBy([kind], ABILITIES).length === 0;
+  const simulated = faults?.filter(isSimulated).join(', ') ?? '';
   return {
     interruptions: faultsAskedBy(faults ?? allProgramFaults, ABILITIES),
     notTested: simulated === '' ? [] : [`faults that only \`simulate\` has: ${simulated}`],

@@ -271,8 +271,13 @@ describe('the report of a search on real processes', () => {
 
 describe('the options for a program with operations', () => {
   it.each([
-    ['', undefined, ['kill', 'reset'], /other than a killed process/],
-    ['', ['restart', 'partition'], ['kill'], /has: partition$/],
+    [
+      '',
+      undefined,
+      ['kill', 'reset', 'stall', 'timeout', 'outage', 'serialization-failure', 'lost-commit', 'stalled-overlap', 'periodic'],
+      /^partitions/,
+    ],
+    ['', ['restart', 'partition'], ['kill', 'stall', 'timeout', 'stalled-overlap'], /has: partition$/],
     ['--faults reset', ['kill'], ['reset'], /^$/],
     ['--faults none', undefined, [], /^$/],
   ] as const)('turns "%s" and the faults %j into interruptions', (options, faults, interruptions, notTested) => {

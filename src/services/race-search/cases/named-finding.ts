@@ -14,8 +14,10 @@ export interface NamedFinding {
 export const namesPeriodicWork = (name = ''): boolean => /^periodic(:|$)/.test(name);
 
 /** Splits a name such as `periodic:SERVICE:PLACE`. Returns null for any other name. */
-export const parsePeriodicName = (name = ''): NamedFinding | null =>
-  namesPeriodicWork(name) ? { name, kind: 'periodic', operations: [], suffix: name.split(':').slice(2).join(':') } : null;
+export function parsePeriodicName(name = ''): NamedFinding | null {
+  const [kind = '', , ...place] = name.split(':');
+  return namesPeriodicWork(kind) ? { name, kind, operations: [], suffix: place.join(':') } : null;
+}
 
 export const KINDS_WITH_OPERATIONS = ['race', ...faultFindingKinds.filter((kind) => !namesPeriodicWork(kind)), 'answer', 'error'];
 

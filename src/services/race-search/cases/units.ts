@@ -16,7 +16,7 @@ import { mayMixValues, rollbackPairsOf } from './variable-cases.ts';
 
 /** The experiments of one pair or triple, the retries or the redeliveries of one operation, or all periodic work. */
 export interface Unit {
-  readonly kind: 'pairs' | 'triples' | 'retries' | 'redeliveries' | 'periodic';
+  readonly kind: 'pairs' | 'triples' | 'retries' | 'redeliveries' | 'timers';
   /** Its operations, as the names of its findings have them. */
   readonly label: string;
   /** It is left out if one of these units has a finding, which it would only show again. */
@@ -114,7 +114,7 @@ function listPeriodicUnits(survey: Survey, { interruptions, only }: ComparisonOp
   );
   if (profile === undefined || faults.length === 0 || !runner.hasSeveralInstances || (only !== undefined && !namesPeriodicWork(only)))
     return [];
-  return [{ kind: 'periodic', label: 'periodic work', parts: [], cases: (context) => faultCases(context, profile, faults) }];
+  return [{ kind: 'timers', label: 'periodic work', parts: [], cases: (context) => faultCases(context, profile, faults) }];
 }
 
 /** With `involving`, the pairs without that operation are left out. */

@@ -41,7 +41,13 @@ it.each([
   ['totals', 'further', false],
 ])('a late write to %s needs %s serial runs to show whether the damage in totals is mended', (table, _, isDone) => {
   const effects = new Effects([], [], MODEL_DATE_MS);
-  const examiner = new Examiner({ effects, outcomes: new Outcomes(true), timing: runner.timing, isRealTime: true } as unknown as Knowledge);
+  const examiner = new Examiner({
+    effects,
+    outcomes: new Outcomes(true),
+    timing: runner.timing,
+    abilities: [],
+    isRealTime: true,
+  } as unknown as Knowledge);
   const [trial, order] = [run(OVERLAP), run(serialRun(OVERLAP, [{ id: 1 }, { id: 2 }]))];
   const suspicion: Objection = { kind: 'effects', trial, order, difference: effects.differenceOf(trial, order) };
   const late: Change = { store: 'postgres', table, keyColumns: [], before: null, after: { amount: 5 } };

@@ -1,6 +1,6 @@
 /** Examines the objections of the judge: which guesses excuse them, whether the service mends them, and whether fresh processes repeat them. */
 
-import { type Breakdown, type Experiment, hasMissedAim, type Outcome, type Work } from '../../experiments/index.ts';
+import { type Breakdown, type Experiment, hasMissedAim, type Outcome, SKIPPED_TIME_ABILITIES, type Work } from '../../experiments/index.ts';
 import { faultOf } from '../../faults/index.ts';
 import { type Difference, isEmpty } from '../effects/difference.ts';
 import type { Trial } from '../effects/effects.ts';
@@ -97,7 +97,8 @@ export class Examiner {
     const { schedule, settleMs, calls } = experiment;
     const { quietMs, longWaitMs, recoveryMs } = this.#knowledge.timing;
     const hasBackgroundWork = hasPeriodicWork || calls.some((call) => call.settleMs > quietMs);
-    const skipsTime = this.#knowledge.isRealTime === true && this.#knowledge.abilities.includes('stall');
+    const skipsTime =
+      this.#knowledge.isRealTime === true && SKIPPED_TIME_ABILITIES.every((each) => this.#knowledge.abilities.includes(each));
     const withLongerWait = faultOf(experiment)?.withLongerWait;
     const settled = hasBackgroundWork && calls.length > 0 ? [{ ...experiment, settleMs: settleMs + longWaitMs }] : [];
     const later = withLongerWait

@@ -137,7 +137,7 @@ export function labelOf(operations: readonly string[]): string {
 
 /** The races of an operation with its own job are found with its pair. */
 export function labelOfExperiment(experiment: Experiment): string {
-  if (experiment.schedule.kind === 'periodic') return experiment.schedule.service ?? '';
+  if ('travelMs' in experiment.schedule) return experiment.schedule.service ?? '';
   const operations = experiment.calls.map(({ operation }) => operation);
   return faultOf(experiment) === undefined ? labelOf([...operations, ...operations]) : (operations[0] as string);
 }

@@ -10,7 +10,7 @@ export interface LockFailure {
   readonly victim: ServiceStep;
   /** The read after which the connection could not wait. */
   readonly read: ServiceStep | undefined;
-  readonly reason: 'deferred transaction' | 'open read' | 'timeout';
+  readonly reason: 'deferred transaction' | 'open read' | 'busy timeout';
   /** The victim waited or retried, and the hold accounts for at least half of that time. */
   readonly mayBeDueToHold: boolean;
 }
@@ -33,6 +33,6 @@ export function lockFailureIn({ experiment, outcome: { steps, answers, hit, held
   const read = upgradedReadOf(victim, steps);
   const tries = failed.filter((step) => step.signature === victim.signature && ownerOf(step) === ownerOf(victim));
   const endsSoonAfterHold = hit !== null && tries.every(({ atUs }) => (atUs - hit.step.atUs) / 1000 <= 2 * heldMs);
-  const reason = read === undefined ? 'timeout' : read.isInTransaction ? 'deferred transaction' : 'open read';
-  return { victim, read, reason, mayBeDueToHold: reason === 'timeout' && (wasBlocked || tries.length > 1) && endsSoonAfterHold };
+  const reason = read === undefined ? 'busy timeout' : read.isInTransaction ? 'deferred transaction' : 'open read';
+  return { victim, read, reason, mayBeDueToHold: reason === 'busy timeout' && (wasBlocked || tries.length > 1) && endsSoonAfterHold };
 }

@@ -1,4 +1,5 @@
 /** The list that is the result of a search: the places where a request acts on data that another request can change. */
+import type { FaultPlaceKind } from '../../faults/index.ts';
 import type { SourceLine } from '../../steps/index.ts';
 
 /** Why a place was not reached, and what the user can do about that. */
@@ -14,7 +15,7 @@ export interface Place {
    * A read that decides on a write, a lock that another request takes in the opposite order, or a write that others see before the next.
    * On real processes also a step that stalls, a step that fails, or the beginning of a periodic job.
    */
-  readonly kind: 'read' | 'lock-order' | 'half-done' | 'stall' | 'failure' | 'periodic';
+  readonly kind: 'read' | 'lock-order' | 'half-done' | FaultPlaceKind;
   /** The operations that send the statement. For a periodic job: its service. */
   readonly operations: readonly string[];
   /** The method and path of the first operation. Null if that operation sends no HTTP request. */

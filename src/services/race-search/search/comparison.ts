@@ -159,12 +159,9 @@ export class Comparison {
     });
   }
 
-  get #resultOfUnits(): ComparisonResult {
-    const places = this.#places;
-    const { coverage } = this;
-    const { failures, profiles, withUnreachedSteps } = this.#survey;
-    const { idlePlaces, unstableTexts, unusedPatterns } = this.#knowledge.effects.exclusions;
-    const { isQuick, hasEndedList } = this.#order;
+  /** The parts of the search that have not been done. */
+  get #left(): readonly string[] {
+    const [{ coverage }, { isQuick, hasEndedList }] = [this, this.#order];
     const parts = [
       [coverage.operations, 'operation', ''],
       [hasEndedList ? NONE : (coverage.places ?? NONE), 'place', ''],
@@ -174,14 +171,24 @@ export class Comparison {
       [coverage.retries, 'operation', 'the retries of '],
     ] as const;
     const left = parts.flatMap(([{ done, total }, noun, what]) => (done < total ? `${what}${total - done} of ${plural(total, noun)}` : []));
+    if (this.#units.done.timers === 0 && this.#order.listed.units.some(({ kind }) => kind === 'timers')) left.push('periodic work');
+    if (!hasEndedList && !isQuick && left.length > 0) left.push('all later experiments');
+    return left;
+  }
+
+  get #resultOfUnits(): ComparisonResult {
+    const places = this.#places;
+    const { coverage } = this;
+    const { failures, profiles, withUnreachedSteps } = this.#survey;
+    const { idlePlaces, unstableTexts, unusedPatterns } = this.#knowledge.effects.exclusions;
+    const { isQuick } = this.#order;
+    const left = this.#left;
     const describeFailure = ([operation, error]: readonly [string, string]): string =>
       `${operation}, which never succeeded alone or after other operations (${error})`;
     const never = [...failures].map(describeFailure);
     const neverRepeated = [...failures].filter(([operation]) => this.#program.atLeastOnce.includes(operation)).map(describeFailure);
     const hasRaces = comparesRaces(this.#program);
     const { refusedElsewhere } = this.#knowledge.outcomes.preparedRuns;
-    if (this.#units.done.periodic === 0 && this.#order.listed.units.some(({ kind }) => kind === 'periodic')) left.push('periodic work');
-    if (!hasEndedList && !isQuick && left.length > 0) left.push('all later experiments');
     const isComplete = !isQuick && this.#order.isSurveyed && left.length === 0 && this.#request.only === undefined;
     const withHeldJobs = new Set(this.#order.isQuick ? this.#survey.operationsWithHeldJobs : []);
     const findings = this.#units.findings.all;

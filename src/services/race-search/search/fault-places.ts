@@ -62,7 +62,7 @@ export class FaultPlaces {
         kind,
         operations: operations.length > 0 ? operations : [label],
         request: operations[0] === undefined ? null : routeOf(survey, operations[0]),
-        statement: step?.statement ?? signature.slice(signature.indexOf(': ') + 2),
+        statement: step?.statement ?? signature,
         source: traced?.line ?? step?.line ?? null,
         following: [],
         rivals: [],

@@ -7,7 +7,7 @@
 import { plural } from '../../../verdicts/report/index.ts';
 import { hasMissedAim } from '../../experiments/index.ts';
 import { faultFindingKinds, faultOf, isKindOfRepetition } from '../../faults/index.ts';
-import type { NamedFinding } from '../cases/named-finding.ts';
+import { type NamedFinding, namesPeriodicWork } from '../cases/named-finding.ts';
 import type { Trial } from '../effects/effects.ts';
 import { type DescribedFinding, exactNameOf, labelOf, placeInName, type ReviewItem, withAliases } from '../judge/finding.ts';
 import type { ComparisonResult } from '../report/result.ts';
@@ -97,7 +97,7 @@ export class FixCheck {
   }
 
   get #label(): string {
-    return this.#named.kind === 'periodic' ? 'periodic work' : labelOf(this.#named.operations);
+    return namesPeriodicWork(this.#named.kind) ? 'periodic work' : labelOf(this.#named.operations);
   }
 
   get #asksForItem(): boolean {
@@ -122,7 +122,7 @@ export class FixCheck {
     const failing = operations.find((operation) => !profiles.has(operation));
     if (failing !== undefined) return `${failing} never succeeded (${failures.get(failing) ?? 'it does not replay'})`;
     const label = this.#label;
-    const ifIntended = `If that is intended, ask for ${kind === 'periodic' ? kind : `${kind === 'error' ? 'race' : kind}:${label}`}`;
+    const ifIntended = `If that is intended, ask for ${namesPeriodicWork(kind) ? kind : `${kind === 'error' ? 'race' : kind}:${label}`}`;
     const idle = operations.find((operation) => this.#changesNothing(operation));
     if (idle !== undefined && profiles.get(idle)?.paths.flat().length === 0) return `${idle} does nothing`;
     if (idle !== undefined && (kind === 'error' || this.#namesData)) return `${idle} changes nothing. ${ifIntended}`;
@@ -151,7 +151,7 @@ export class FixCheck {
 
   #describeNoOrders(label: string): string {
     const { kind, operations } = this.#named;
-    if (kind === 'periodic') return 'no periodic work ran, which needs the fault calendar and two instances';
+    if (namesPeriodicWork(kind)) return 'no periodic work ran, which needs the fault calendar and two instances';
     if (isKindOfRepetition(kind)) return `${label} was not delivered again, which needs its name in \`atLeastOnce\``;
     if (operations.length === 1) return `${label} was not interrupted, which needs a write and a fault such as kill or reset`;
     return `the calls of ${label} never overlapped`;
