@@ -86,6 +86,14 @@ describe.skipIf(cannotSkip)('with skipped time', { timeout: 400_000 }, () => {
     expect([verdictOf(fixed), fixed.gone?.name]).toEqual([[], only]);
   });
 
+  it('an hourly job is reported if only a lock that it releases afterwards guards it', async () => {
+    const server = `${ENQUEUE} setInterval(async () => { const client = await pool.connect();
+      if ((await client.query('SELECT pg_try_advisory_lock(1) AS won')).rows[0].won) await bank('bills');
+      await client.query('SELECT pg_advisory_unlock_all()'); client.release(); }, 3_600_000);`;
+    const { findings } = await searchWithSkipping(filesOf(server), {}, { only: 'periodic' });
+    expect(findings.map(({ name }) => name.replace(/:[^:]+:/, ':'))).toEqual(['periodic:bank.example']);
+  });
+
   it('without skipping, the search says once what it leaves out', async () => {
     const { notTested } = await searchWithSkipping(filesOf(service("await bank('charges');") + BANK), {}, { skipsTime: false });
     expect(notTested.filter((line) => /stall|periodic|times out/.test(line))).toEqual([

@@ -283,14 +283,14 @@ describe('the steps to which a fault applies', () => {
     expect(aimsIn(claim, write)).toEqual([{ ...aimAt('UPDATE'), isBefore: true }]);
   });
 
-  it('a periodic job is held at its lock, or else at its last read, in services with several instances', () => {
+  it('a periodic job is held after and before its lock, or else at its last read, in services with several instances', () => {
     const at = (hours: number, node: number) => ({ atUs: hours * 3.6e9, node, accesses: [] });
     const send = (text: string, more: object) => writeOf(text, { kind: 'call', ...more });
     const steps = [
       ...[stepOf('web SELECT', at(1, 1)), send('web POST /a', at(1, 1)), send('alone POST /b', at(2, 3))],
       ...[stepOf('web LOCK', { kind: 'lock', ...at(3, 2) }), stepOf('web SELECT again', at(3, 2)), send('web POST /c', at(3, 2))],
     ];
-    expect(aimsOf(experimentsOf(periodic, outcomeOf({ steps, heldMs: 9e7 })))).toEqual(['web SELECT', 'web LOCK']);
+    expect(aimsOf(experimentsOf(periodic, outcomeOf({ steps, heldMs: 9e7 })))).toEqual(['web SELECT', 'web LOCK', 'web LOCK']);
   });
 });
 

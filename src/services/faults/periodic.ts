@@ -27,8 +27,8 @@ const serviceOf = ({ signature }: ServiceStep): string => signature.split(' ', 1
 const canBeDuplicated = (step: ServiceStep): boolean =>
   hasEffect(step) && (step.kind === 'call' || step.accesses.some(({ action }) => action !== 'delete'));
 
-/** One schedule for each moment at which a service with several instances begins new work. */
-function jobsIn({ steps: all }: Outcome, steps: readonly ServiceStep[]): readonly PeriodicSchedule[] {
+/** The schedules for each moment at which a service with several instances begins new work. */
+function jobsIn({ steps: all }: Outcome, steps: readonly ServiceStep[]): readonly (readonly PeriodicSchedule[])[] {
   const nodes = groupBy(all, serviceOf);
   const isReplicated = (step: ServiceStep): boolean => nodes.get(serviceOf(step))?.some(({ node }) => node !== step.node) === true;
   const jobs: ServiceStep[][] = [];
@@ -43,7 +43,9 @@ function jobsIn({ steps: all }: Outcome, steps: readonly ServiceStep[]): readonl
     const aim = { signature: (write.kind === 'lock' ? write : (read ?? write)).signature, occurrence: 0 };
     const travelMs = MINUTE_MS * Math.max(0, Math.floor((write.atUs / 1000 - APPROACH_MS) / MINUTE_MS));
     const data = [...new Set(steps.filter(({ atUs }) => Math.abs(atUs - write.atUs) < 1000 * JOB_MS).flatMap(({ writes }) => writes))];
-    return { kind: 'periodic', travelMs, aim, service: serviceOf(write), data };
+    // A timer may also fire late, when another instance has finished the job and released the lock.
+    const aims = write.kind === 'lock' ? [aim, { ...aim, isBefore: true }] : [aim];
+    return [aims.map((each) => ({ kind: 'periodic', travelMs, aim: each, service: serviceOf(write), data }) as const)];
   });
 }
 
@@ -60,7 +62,7 @@ function* cases(search: FaultSearch): ReturnType<CallFault['cases']> {
     search.addLimit(`periodic work more than ${formatDuration(outcome.heldMs)} ahead, which took too long to reach`);
   const jobs = jobsIn(outcome, search.stepsOf(outcome));
   if (jobs.length > MOST_JOBS) search.addLimit(`${jobs.length - MOST_JOBS} of ${jobs.length} periodic jobs (those that fire first)`);
-  for (const job of jobs.slice(-MOST_JOBS)) yield* search.attempt(withSchedule(day, job));
+  for (const job of jobs.slice(-MOST_JOBS).flat()) yield* search.attempt(withSchedule(day, job));
 }
 
 export const periodic: CallFault<PeriodicSchedule> = {

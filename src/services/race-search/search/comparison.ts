@@ -150,7 +150,9 @@ export class Comparison {
     const end = this.#order.hasEndedList ? null : stop;
     const state = { findings: findings.all, doubted: new Set([...withdrawn, ...Array.from(unconfirmed.keys(), labelIn)]), end } as const;
     if (this.#hasAnswer) return [];
-    const ofFaults = this.#units.faultPlaces.describe(this.#survey, findings.all, findings.review, unconfirmed);
+    // If the search was cut short, a difference may not have been examined yet.
+    const isInDoubt = (name: string): boolean => unconfirmed.has(name) || this.#left.length > 0;
+    const ofFaults = this.#units.faultPlaces.describe(this.#survey, findings.all, findings.review, isInDoubt);
     return describePlaces(this.#survey, this.#order.visits.list, {
       ...state,
       review: findings.review,

@@ -41,7 +41,7 @@ export class FaultPlaces {
     survey: Survey,
     findings: readonly ComparisonFinding[],
     review: readonly ReviewItem[],
-    doubts: ReadonlyMap<string, string>,
+    isInDoubt: (name: string) => boolean,
   ): Place[] {
     return Array.from(this.#entries.values(), ({ kind, operations, label, signature, step, objections, hasLostLogin }): Place => {
       const names = objections.map(nameOf);
@@ -50,11 +50,11 @@ export class FaultPlaces {
         objections.length > 0 && placeKindOf(evidence.experiment) === kind && evidence.outcome?.hit?.step.signature === signature;
       const finding = findings.find((each) => withAliases(each).some((name) => unexcused.includes(name))) ?? findings.find(isShownHere);
       const item = review.find((each) => withAliases(each).some((name) => names.includes(name)));
-      const isInDoubt = finding?.isUnconfirmed === true || unexcused.some((name) => doubts.has(name));
+      const isUnconfirmed = finding === undefined ? unexcused.some(isInDoubt) : finding.isUnconfirmed === true;
       const obstacle =
         step === undefined
           ? OBSTACLES['missed-step']
-          : isInDoubt
+          : isUnconfirmed
             ? { ...OBSTACLES.unconfirmed, action: `try it alone with \`--only ${finding?.name ?? unexcused[0]}\`` }
             : OBSTACLES['short-login'];
       const traced = finding?.evidence.outcome?.steps.find((each) => each.signature === signature && each.line);
@@ -66,7 +66,7 @@ export class FaultPlaces {
         source: traced?.line ?? step?.line ?? null,
         following: [],
         rivals: [],
-        ...(step === undefined || isInDoubt || (hasLostLogin && finding === undefined)
+        ...(step === undefined || isUnconfirmed || (hasLostLogin && finding === undefined)
           ? { state: 'not-reached', obstacle }
           : finding === undefined
             ? { state: 'tried', ...(item && { review: item.name }) }

@@ -336,7 +336,9 @@ export class RealRunner implements Runner {
     const { logins } = session.test;
     if (logins === null) return { outcome, isFresh };
     const loginNeededMs = outcome.stall === undefined || experiment.probes.length > 0 ? stage.groupEndMs : stage.lastRequestMs;
-    const prepared = { texts: logins.texts, hasExpired: logins.hasExpired(loginNeededMs), mayBeGone: hasLostProcess };
+    // A session that the service stores may expire during a stall or a long wait.
+    const mayBeGone = hasLostProcess || outcome.stall !== undefined || (schedule.kind === 'retry' && schedule.waitMs >= RECOVERY_MS);
+    const prepared = { texts: logins.texts, hasExpired: logins.hasExpired(loginNeededMs), mayBeGone };
     if (this.#start !== null && experiment.start !== undefined) {
       const replayFailures = this.#start.failures ?? {};
       return (await this.#holdsOnStart(this.#start, experiment, outcome, wasRestarted))
@@ -345,9 +347,9 @@ export class RealRunner implements Runner {
     }
     const refusals = refusalsIn(experiment, outcome).map((refusal) => JSON.stringify(refusal));
     const isUnusual = refusals.some((refusal) => !this.#usualRefusals.has(refusal));
-    if (isUnusual && logins.mayBeGone([401], Date.now(), wasRestarted) && !hasLostProcess)
+    if (isUnusual && logins.mayBeGone([401], Date.now(), wasRestarted) && !mayBeGone)
       return this.#attemptWithNewLogins(experiment, refusals, wasRestarted);
-    if (!hasLostProcess) for (const refusal of refusals) this.#usualRefusals.add(refusal);
+    if (!mayBeGone) for (const refusal of refusals) this.#usualRefusals.add(refusal);
     return { outcome: { ...outcome, prepared }, isFresh };
   }
 
