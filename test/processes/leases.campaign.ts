@@ -94,6 +94,13 @@ describe.skipIf(cannotSkip)('with skipped time', { timeout: 400_000 }, () => {
     expect(findings.map(({ name }) => name.replace(/:[^:]+:/, ':'))).toEqual(['periodic:bank.example']);
   });
 
+  it('a daily job is reported if its scheduler wakes each minute and compares the time', async () => {
+    const server = `${ENQUEUE} (async () => { for (;;) { const nextMs = (Math.floor(Date.now() / 60_000) + 1) * 60_000;
+      await sleep(nextMs + 5 - Date.now()); if (new Date(nextMs).toISOString().includes('T02:17')) await bank('bills'); } })();`;
+    const { findings } = await searchWithSkipping(filesOf(server), {}, { only: 'periodic' });
+    expect(findings.map(({ name }) => name.replace(/:[^:]+:/, ':'))).toEqual(['periodic:bank.example']);
+  });
+
   it('without skipping, the search says once what it leaves out', async () => {
     const { notTested } = await searchWithSkipping(filesOf(service("await bank('charges');") + BANK), {}, { skipsTime: false });
     expect(notTested.filter((line) => /stall|periodic|times out/.test(line))).toEqual([

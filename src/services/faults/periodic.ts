@@ -77,7 +77,7 @@ export const periodic: CallFault<PeriodicSchedule> = {
   async run(stage, _, { travelMs, aim, hasOneInstance }) {
     const [startMs, result] = [stage.nowMs, { answers: [], wasBlocked: false, hit: null as Outcome['hit'] }];
     if (hasOneInstance) await stage.timers?.keepOneInstance();
-    await stage.timers?.travel(travelMs);
+    await stage.timers?.travel(travelMs, aim === undefined);
     if (aim === undefined) return { ...result, heldMs: stage.nowMs - startMs };
     await stage.contents.takeChanges();
     stage.beginPhase();

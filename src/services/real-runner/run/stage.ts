@@ -47,7 +47,7 @@ export class RealStage implements Stage {
   /** The date at which the last call of the group ended. */
   groupEndMs = 0;
   readonly timers: NonNullable<Stage['timers']> = {
-    travel: async (ms) => void (await this.#session.waiting.sleep(ms, undefined, true)),
+    travel: async (ms, seeksJobs) => void (await this.#session.waiting.sleep(ms, undefined, seeksJobs ? 'by-minute' : 'coarse')),
     keepOneInstance: async () => {
       const { instances } = this.#session.deployment;
       await Promise.all(

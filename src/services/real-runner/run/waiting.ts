@@ -9,7 +9,7 @@ import { isEmbedded } from '../../stores/index.ts';
 import { LONGEST_POLL_PAUSE_MS } from '../network/routine.ts';
 import type { Link } from '../network/tap.ts';
 import type { DatabaseName } from '../program.ts';
-import { Pace } from '../time/pace.ts';
+import { type Coarseness, Pace } from '../time/pace.ts';
 import type { Deployment } from './deployment.ts';
 
 /** Without the fence the threads cannot be seen, so only a longer silence shows rest. */
@@ -188,15 +188,15 @@ export class Waiting {
     await this.sleep(2 * tap.routine.longestPauseMs, () => !tap.hasDuePolls);
   }
 
-  /** Lets the time pass, and then waits for rest. Resolves with true if `isOver` has ended that early. For `isCoarse`, see `Pace`. */
-  async sleep(ms: number, isOver?: () => boolean, isCoarse = false): Promise<boolean> {
+  /** Lets the time pass, and then waits for rest. Resolves with true if `isOver` has ended that early. */
+  async sleep(ms: number, isOver?: () => boolean, coarseness: Coarseness = 'fine'): Promise<boolean> {
     const { clock, tap } = this.#deployment;
-    const [startMs, realStartMs, pace] = [clock.nowMs, performance.now(), new Pace(isCoarse)];
+    const [startMs, realStartMs, pace] = [clock.nowMs, performance.now(), new Pace(coarseness)];
     const tickMs = isOver === undefined ? 10 * LONGEST_TICK_MS : LONGEST_TICK_MS / 4;
     for (let leftMs = ms - this.quietMs, steppedMs = realStartMs; leftMs > 0; leftMs = startMs + ms - this.quietMs - clock.nowMs) {
       if (isOver?.() === true) await this.rest();
       if (isOver?.() === true) return true;
-      if (isCoarse && performance.now() - realStartMs > LONGEST_COARSE_WAIT_MS) break;
+      if (coarseness !== 'fine' && performance.now() - realStartMs > LONGEST_COARSE_WAIT_MS) break;
       if (this.#maySkip(ms) && leftMs > 2) {
         const { mostMs, grainMs } = pace.next(tap.control.steps, clock.nowMs - startMs, clock.dateMs);
         const { leadMs } = clock;

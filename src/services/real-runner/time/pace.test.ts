@@ -22,18 +22,24 @@ function datesOf(pace: Pace, ms: number, heartbeatMs = Number.POSITIVE_INFINITY)
 const longestStepIn = (dates: readonly number[]): number => Math.max(...dates.slice(1).map((date, i) => date - (dates[i] as number)));
 
 it('an hour takes a few hundred steps, and no step in the first minute exceeds a second', () => {
-  expect(datesOf(new Pace(false), HOUR_MS).length).toBeLessThan(450);
-  expect(longestStepIn(datesOf(new Pace(false), 60_000))).toBeLessThanOrEqual(1000);
+  expect(datesOf(new Pace('fine'), HOUR_MS).length).toBeLessThan(450);
+  expect(longestStepIn(datesOf(new Pace('fine'), 60_000))).toBeLessThanOrEqual(1000);
 });
 
 it.each([700, 10_000, 100_000])('no step is longer than a third of a heartbeat of %d ms', (periodMs) => {
-  expect(longestStepIn(datesOf(new Pace(false), HOUR_MS, periodMs))).toBeLessThanOrEqual(periodMs / 3);
+  expect(longestStepIn(datesOf(new Pace('fine'), HOUR_MS, periodMs))).toBeLessThanOrEqual(periodMs / 3);
 });
 
-it('a coarse day ignores heartbeats, and stops in the first second of every fifth minute', () => {
-  const dates = datesOf(new Pace(true), 24 * HOUR_MS, 10_000);
+it('a coarse day ignores heartbeats, and stops at every fifth minute and at the last minute of each hour', () => {
+  const dates = datesOf(new Pace('coarse'), 24 * HOUR_MS, 10_000);
   const late = dates.filter((date) => date > START_MS + HOUR_MS);
-  expect(dates.length).toBeLessThan(340);
-  expect(late.filter((date) => date % 300_000 >= 1000)).toEqual([]);
+  expect(dates.length).toBeLessThan(340 + 24);
+  const between = late.filter((date) => date % 300_000 >= 1000);
+  expect(between.map((date) => new Date(date).toISOString().slice(14, 19))).toEqual(Array(23).fill('59:00'));
   expect(longestStepIn(late)).toBe(300_000);
+});
+
+it('the search for jobs stops at every minute, until the services have taken many steps', () => {
+  expect(longestStepIn(datesOf(new Pace('by-minute'), 24 * HOUR_MS))).toBe(60_000);
+  expect(longestStepIn(datesOf(new Pace('by-minute'), 24 * HOUR_MS, 10_000))).toBe(300_000);
 });

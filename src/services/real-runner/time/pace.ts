@@ -15,15 +15,23 @@ const STEPS_PER_HEARTBEAT = 3;
 /** A heartbeat has stopped after this many periods of silence. */
 const SILENT_PERIODS = 5;
 
+/** A scheduler that wakes each minute has to see the minute before its job. After this many service steps, that gets too slow. */
+const MOST_STEPS_BY_MINUTE = 1000;
+const HOUR_MS = 60 * MINUTE_MS;
+
+/** Both kinds of coarse wait ignore heartbeats, so leases may expire in them. `by-minute` looks for periodic jobs. */
+export type Coarseness = 'fine' | 'by-minute' | 'coarse';
+
+const timeToGrid = (dateMs: number, gridMs: number): number => gridMs - ((dateMs - GRID_OFFSET_MS + 1) % gridMs) + 1;
+
 export class Pace {
-  readonly #isCoarse: boolean;
+  readonly #coarseness: Coarseness;
   /** The latest time and shortest period of each write, by instance and statement. The times count from the start of the wait. */
   readonly #writes = new Map<string, { readonly atMs: number; readonly periodMs: number }>();
   #seenCount: number | undefined;
 
-  /** A coarse wait ignores heartbeats, so leases may expire in it. */
-  constructor(isCoarse: boolean) {
-    this.#isCoarse = isCoarse;
+  constructor(coarseness: Coarseness) {
+    this.#coarseness = coarseness;
   }
 
   #shortestHeartbeatMs(steps: readonly ServiceStep[], elapsedMs: number): number {
@@ -43,8 +51,12 @@ export class Pace {
   /** Returns the limits for the next clock step. `steps` are the experiment's service steps so far, and `dateMs` is the services' date. */
   next(steps: readonly ServiceStep[], elapsedMs: number, dateMs: number): { readonly mostMs: number; readonly grainMs: number } {
     const fineMs = Math.min(MINUTE_MS, Math.max(elapsedMs / 50, (elapsedMs - MINUTE_MS) / 4));
-    const wantedMs = this.#isCoarse ? elapsedMs / 2 : Math.min(fineMs, this.#shortestHeartbeatMs(steps, elapsedMs) / STEPS_PER_HEARTBEAT);
+    const seesEachMinute = this.#coarseness === 'by-minute' && steps.length < MOST_STEPS_BY_MINUTE;
+    const coarseMs = Math.min(elapsedMs / 2, seesEachMinute ? MINUTE_MS : HOUR_MS);
+    const wantedMs =
+      this.#coarseness !== 'fine' ? coarseMs : Math.min(fineMs, this.#shortestHeartbeatMs(steps, elapsedMs) / STEPS_PER_HEARTBEAT);
     const grainMs = GRAINS_MS.findLast((ms) => ms <= wantedMs) ?? (GRAINS_MS[0] as number);
-    return { grainMs, mostMs: grainMs < 1000 ? MINUTE_MS : grainMs - ((dateMs - GRID_OFFSET_MS + 1) % grainMs) + 1 };
+    const lastMinuteMs = timeToGrid(dateMs + MINUTE_MS, HOUR_MS);
+    return { grainMs, mostMs: grainMs < 1000 ? MINUTE_MS : Math.min(timeToGrid(dateMs, grainMs), lastMinuteMs) };
   }
 }

@@ -28,8 +28,8 @@ import { editDocument } from './row-editor.ts';
 const STORE = 'mongodb';
 const OPLOG = 'local.oplog.rs';
 const INTERNAL_DATABASES = ['admin', 'config', 'local'];
-/** The default of 5 minutes is shorter than a run can be. */
-const SNAPSHOT_HISTORY_SECONDS = 86_400;
+/** The default of 5 minutes is shorter than a run can be, and a search for periodic work skips more than a day. */
+const SNAPSHOT_HISTORY_SECONDS = 7 * 86_400;
 /** For a transaction that begins during `restore`. A chunk of writes can take seconds by itself. */
 const WRITE_TIMEOUT_MS = 20_000;
 
