@@ -37,6 +37,16 @@ export const accepted: readonly Accepted[] = [
     differences: ['State: may now be "*"', 'TroubleKind: may now be "*"'],
   },
   {
+    reason:
+      'These faults and their finding exist only on real processes. The functions of earlier releases simulate, and never return them.',
+    differences: [
+      'Finding.kind: may now be "periodic"',
+      'DescribedFinding.kind: may now be "periodic"',
+      'Schedule: may now be "periodic"',
+      'RetrySchedule.fault: may now be "*"',
+    ],
+  },
+  {
     reason: 'These constants are help texts, whose literal types follow their wording.',
     differences: [
       'behaviourMeanings.collude: was "*", is "*"',
