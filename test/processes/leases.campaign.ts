@@ -41,7 +41,7 @@ describe.skipIf(cannotSkip)('with skipped time', { timeout: 400_000 }, () => {
   });
 
   const loginFor = (minutes: number) => ({
-    prepare({ state }) {
+    prepare({ state }: { readonly state: { token?: string } }) {
       const encode = (claims: object) => Buffer.from(JSON.stringify(claims)).toString('base64url');
       state.token = `${encode({ alg: 'HS256' })}.${encode({ exp: Math.floor(Date.now() / 1000) + 60 * minutes })}.signature`;
     },
@@ -78,9 +78,7 @@ describe.skipIf(cannotSkip)('with skipped time', { timeout: 400_000 }, () => {
 
   it('an hourly job is reported if every instance runs it, but not if only a leader with a short lease does', async () => {
     const buggy = await searchWithSkipping(filesOf(hourly('true')), {}, { only: 'periodic' });
-    expect(buggy.findings.map(({ name, isOtherRace }) => [name.replace(/:[^:]+:/, ':'), isOtherRace])).toEqual([
-      ['periodic:pages', undefined],
-    ]);
+    expect(buggy.findings.map((each) => [each.name.replace(/:[^:]+:/, ':'), 'isOtherRace' in each])).toEqual([['periodic:pages', false]]);
     const only = buggy.findings[0]?.name;
     const fixed = await searchWithSkipping(filesOf(hourly('isLeader')), {}, { only });
     expect([verdictOf(fixed), fixed.gone?.name]).toEqual([[], only]);
