@@ -118,9 +118,7 @@ static void install_clock(struct thread *t, int is_after_exec) {
 }
 
 /* The clock steps since the date was last reset, for shifting file timestamps. */
-static struct step {
-  int64_t real_date, lead;
-} *steps;
+static struct step { int64_t real_date, lead; } * steps;
 static int step_count;
 
 static void announce_lead(void) {

@@ -17,14 +17,14 @@ static struct thread {
   const struct wait_call *wait;
   uint64_t wait_argument;
   int64_t deadline, length;
-  int is_late; /* The kernel would end the wait after `deadline`. */
+  int is_late;            /* The kernel would end the wait after `deadline`. */
   int reads_with_timeout; /* Its process has set SO_RCVTIMEO. */
   /* Set only in the main thread of a process: */
   int has_children, memory_file;
   const char *unsupported_wait; /* an unsupported wait, worded to follow "the process NAME" */
   uint64_t vdso;
   int64_t alarm, alarm_length, alarm_interval;
-} *threads;
+} * threads;
 static int thread_count;
 
 #define EACH_THREAD(t) for (struct thread *t = threads; t < threads + thread_count; t++)
