@@ -5,7 +5,7 @@ import { MOST_CHANGES } from '../src/services/database-changes/index.ts';
 import { MOST_OPERATIONS } from '../src/services/definition/index.ts';
 import { MOST_NODES, TIMEOUT_MS } from '../src/services/definition/testing.ts';
 import type { Ability } from '../src/services/experiments/index.ts';
-import { MOST_POINTS, MOST_TIMES, SLOWEST_SWEEP_MS } from '../src/services/race-search/testing.ts';
+import { MOST_POINTS, MOST_TIMES, SLOWEST_REDELIVERY_MS, SLOWEST_SWEEP_MS } from '../src/services/race-search/testing.ts';
 import * as real from '../src/services/real-runner/testing.ts';
 import { MOST_BODY_BYTES, MOST_BYTES, MOST_ENTRIES } from '../src/services/recording/index.ts';
 import { MOST_VALUES, REPLAY_TIMEOUT_MS } from '../src/services/recording/testing.ts';
@@ -70,7 +70,7 @@ function waitRows(): readonly Row[] {
     {
       subject: 'the wait for leases and sweepers after a crash',
       simulate: formatTime(timing.recoveryMs),
-      check: `${formatTime(SLOWEST_SWEEP_MS)}, or in real time ${formatTime(real.RECOVERY_MS)}`,
+      check: `${formatTime(SLOWEST_SWEEP_MS)}, for jobs ${formatTime(SLOWEST_REDELIVERY_MS)}, or in real time ${formatTime(real.RECOVERY_MS)}`,
     },
     { subject: 'the wait for idle tests', simulate: 'runs no tests', check: formatTime(real.LONGEST_SILENCE_MS) },
     { subject: 'a stall', simulate: formatTime(timing.stallMs), check: formatTime(real.LONGEST_STALL_MS) },

@@ -37,6 +37,13 @@ describe.skipIf(cannotSkip)('a step that fails', { timeout: 240_000 }, () => {
     expect(verdictOf(await searchFor('lost-commit', server))).toEqual(REPEATED);
   });
 
+  it('a write without a transaction may lose its connection, and a retry must not repeat the call before it', async () => {
+    const retriesBoth = service(`for (;;) try { ${CHARGE} await sql('${TAKE}'); break; } catch {}`);
+    const retriesWrite = service(`${CHARGE} for (;;) try { await sql('${TAKE}'); break; } catch {}`);
+    const results = await Promise.all([retriesBoth, retriesWrite].map((server) => searchFor('lost-commit', server)));
+    expect(results.map(verdictOf)).toEqual([['retry:buy:bank.example (retry after failure)'], []]);
+  });
+
   const SERVERS = {
     mysql: (body: string, after: string) => `const pool = ${requireOf('mysql2/promise')}.createPool(process.env.DATABASE_URL);
 require('node:http').createServer(async (_, response) => { const client = await pool.getConnection();

@@ -29,6 +29,12 @@ describe.skipIf(cannotSkip)('with skipped time', { timeout: 400_000 }, () => {
     ]);
   });
 
+  it('the job of a killed worker is not reported as lost if it is delivered again after an hour', async () => {
+    const finish = "await sql('WITH done AS (UPDATE jobs SET is_done = true RETURNING id) INSERT INTO pages SELECT id FROM done');";
+    const result = await searchWithSkipping(filesOf(worker('1 hour', finish)), {}, { interruptions: ['kill'], only: 'retry:buy' });
+    expect(verdictOf(result)).toEqual([]);
+  });
+
   it('time skipped in earlier experiments does not expire an offer in the starting state', async () => {
     const schema = `${JOBS} CREATE TABLE offers AS SELECT now() + '30 min' AS ends;`;
     const server = worker('40 min', FINISH).replace(

@@ -1,13 +1,31 @@
-/** The connection is cut before a COMMIT reaches the database, which then rolls the transaction back. */
-import { afterStep, interruption, transactionsIn } from './interruption.ts';
+/** The connection is cut before a COMMIT reaches the database, or before a write that commits by itself. Nothing is stored. */
+import { hasEffect, type ServiceStep } from '../steps/index.ts';
+import { hasKeys, isEmbedded } from '../stores/index.ts';
+import type { Trial } from './fault.ts';
+import { afterStep, interruption, transactionsIn, withRetry } from './interruption.ts';
+
+/** For each outside call, the next write, if no transaction contains that write. A retry of both would repeat the call. */
+function autocommitsAfterCalls(path: readonly ServiceStep[]): readonly ServiceStep[] {
+  const effects = path.filter(hasEffect);
+  const afterCalls = effects.filter(({ kind }, i) => kind === 'write' && effects[i - 1]?.kind === 'call');
+  return afterCalls.filter(({ peer, isInTransaction }) => !isInTransaction && !isEmbedded(peer) && !hasKeys(peer));
+}
+
+const hitsTransaction = ({ outcome }: Trial): boolean => outcome.hit?.step.isInTransaction === true;
 
 export const lostCommit = interruption({
   name: 'lost-commit',
   askedBy: ['terminate'],
   needs: { ability: 'fail', words: 'with a connection that is cut before COMMIT' },
   placeKind: 'failure',
-  stepsIn: (path) => transactionsIn(path).flatMap((writes) => writes.slice(-1)),
+  stepsIn: (path) => [
+    ...transactionsIn(path).flatMap((writes) => writes.slice(-1)),
+    ...autocommitsAfterCalls(path).map((write) => ({ ...write, isBefore: true })),
+  ],
   inject: (_, runCall) => runCall('cut'),
-  causeOfRepetition: () => 'retried transaction',
-  event: (trial) => afterStep(trial, 'the connection breaks before its COMMIT reaches the database'),
+  causeOfRepetition: (trial) => (hitsTransaction(trial) ? 'retried transaction' : 'retry after failure'),
+  event: (trial) =>
+    hitsTransaction(trial)
+      ? afterStep(trial, 'the connection breaks before its COMMIT reaches the database')
+      : withRetry(trial, `The connection breaks before ${trial.outcome.hit?.step.text} reaches the database.`),
 });

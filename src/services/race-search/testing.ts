@@ -8,7 +8,7 @@ import type { ComparisonOptions } from './report/result.ts';
 import { Comparison } from './search/comparison.ts';
 import type { Extent } from './search/search-order.ts';
 
-export { SLOWEST_SWEEP_MS } from './judge/examiner.ts';
+export { SLOWEST_REDELIVERY_MS, SLOWEST_SWEEP_MS } from './judge/examiner.ts';
 export { MOST_POINTS } from './reduction/hold-points.ts';
 export { MOST_TIMES } from './survey/made-rows.ts';
 

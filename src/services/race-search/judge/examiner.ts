@@ -52,6 +52,8 @@ export function* verdictOf(knowledge: Knowledge, trial: Trial, needsFreshRuns = 
 
 /** With skipped time on real processes, the service also gets this long to repair damage. Outlasts a 15 min lease or cleanup job. */
 export const SLOWEST_SWEEP_MS = 970_000;
+/** An interrupted job gets longer, because queues such as Celery's deliver it again after an hour. */
+export const SLOWEST_REDELIVERY_MS = 4_500_000;
 
 const NEEDS_USED_PROCESSES =
   'which came only on processes that had served other experiments: if it needs a setting in memory, set that in `prepare`';
@@ -101,8 +103,9 @@ export class Examiner {
       this.#knowledge.isRealTime === true && SKIPPED_TIME_ABILITIES.every((each) => this.#knowledge.abilities.includes(each));
     const withLongerWait = faultOf(experiment)?.withLongerWait;
     const settled = hasBackgroundWork && calls.length > 0 ? [{ ...experiment, settleMs: settleMs + longWaitMs }] : [];
+    const longestMs = suspicion.trial.outcome.hit?.step.isBackground === true ? SLOWEST_REDELIVERY_MS : SLOWEST_SWEEP_MS;
     const later = withLongerWait
-      ? [longWaitMs, recoveryMs, ...(skipsTime && suspicion.excuse === undefined ? [SLOWEST_SWEEP_MS] : [])].map((ms) => ({
+      ? [longWaitMs, recoveryMs, ...(skipsTime && suspicion.excuse === undefined ? [longestMs] : [])].map((ms) => ({
           ...experiment,
           schedule: withLongerWait(schedule, ms),
         }))

@@ -25,6 +25,7 @@ const SHORTEST_SLEEPING_STATEMENT_MS = 20;
 const SILENCE_BEFORE_SKIP_MS = 60;
 /** A coarse wait is cut off after this much real time. */
 const LONGEST_COARSE_WAIT_MS = 45_000;
+const LONGEST_WAIT_BY_MINUTE_MS = LONGEST_COARSE_WAIT_MS / 3;
 
 export function abortable<T>(promise: Promise<T>, signal: AbortSignal): Promise<T> {
   return new Promise((resolve, reject) => {
@@ -197,6 +198,7 @@ export class Waiting {
       if (isOver?.() === true) await this.rest();
       if (isOver?.() === true) return true;
       if (coarseness !== 'fine' && performance.now() - realStartMs > LONGEST_COARSE_WAIT_MS) break;
+      if (performance.now() - realStartMs > LONGEST_WAIT_BY_MINUTE_MS) pace.stopSeeingEachMinute();
       if (this.#maySkip(ms) && leftMs > 2) {
         const { mostMs, grainMs } = pace.next(tap.control.steps, clock.nowMs - startMs, clock.dateMs);
         const { leadMs } = clock;

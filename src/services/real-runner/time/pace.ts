@@ -25,13 +25,18 @@ export type Coarseness = 'fine' | 'by-minute' | 'coarse';
 const timeToGrid = (dateMs: number, gridMs: number): number => gridMs - ((dateMs - GRID_OFFSET_MS + 1) % gridMs) + 1;
 
 export class Pace {
-  readonly #coarseness: Coarseness;
+  #coarseness: Coarseness;
   /** The latest time and shortest period of each write, by instance and statement. The times count from the start of the wait. */
   readonly #writes = new Map<string, { readonly atMs: number; readonly periodMs: number }>();
   #seenCount: number | undefined;
 
   constructor(coarseness: Coarseness) {
     this.#coarseness = coarseness;
+  }
+
+  /** Makes the rest of a wait faster. */
+  stopSeeingEachMinute(): void {
+    if (this.#coarseness === 'by-minute') this.#coarseness = 'coarse';
   }
 
   #shortestHeartbeatMs(steps: readonly ServiceStep[], elapsedMs: number): number {
