@@ -7,7 +7,7 @@ import { describe, expect, it, vi } from 'vitest';
 import { commandIn } from '../../src/cli/testing.ts';
 import type { ExperimentRequest } from '../../src/services/experiments/index.ts';
 import { type RealResult, type SearchOptions, whyNoFence } from '../../src/services/real-runner/index.ts';
-import { SessionPool } from '../../src/services/real-runner/testing.ts';
+import { RealRunner, SessionPool } from '../../src/services/real-runner/testing.ts';
 import { byLevel } from '../support/level.ts';
 import { LOST_UPDATE, programIn, STOCK, search, service, shop, writeProject } from './projects.ts';
 
@@ -77,6 +77,16 @@ describe.skipIf(whyNoFence() !== null)('in the fence', { timeout: 240_000 }, () 
     expect(two.notTested).toContainEqual(expect.stringMatching(/a call to (?=.*further\.example)(?=.*first\.example)/));
     expect([`${folder}.owner`, join(folder, 'cache.json')].filter(existsSync)).toEqual([]);
     expect(verdictOf(await searchWith(1, folder))).toEqual(RACE);
+  });
+
+  it('both workers know that the service breaks when its date is set back, although only one worker checks that', async () => {
+    const onStart = `let latestMs = 0;
+setInterval(() => { if (Date.now() >= latestMs) { latestMs = Date.now(); sql('SELECT count(*) FROM users'); } }, 500);`;
+    const adopt = vi.spyOn(RealRunner.prototype, 'adopt');
+    const { findings } = await searchWith(2, writeShop({ onStart }), { keepGoing: false });
+    const learnt = [(adopt.mock.contexts.at(-1) as RealRunner).learnt, adopt.mock.lastCall?.[0]];
+    adopt.mockRestore();
+    expect([findings.map(({ name }) => name), learnt.map((each) => each?.remembersDate)]).toEqual([RACE.findings, [true, true]]);
   });
 
   it.each([

@@ -69,7 +69,7 @@ export class ReplayedStates {
       await waiting.sleep(this.settleMs.get(name) ?? 0, () => deployment.tap.isDrained);
       await deployment.start();
       // A state without some requests may need many others again. Their jobs run together at its end.
-      if ((this.settleMs.has(name) || start.before === null) && start.without.length === 0) await waiting.drain();
+      if ((this.settleMs.has(name) || start.before === null) && start.without.length === 0) await this.#session.time.drain();
     };
     const context = {
       url,
@@ -160,7 +160,7 @@ export class ReplayedStates {
       return again;
     }
     for (const name of unexpected) this.#broken.add(name);
-    await session.waiting.drain();
+    await session.time.drain();
     const id = this.#buildCount++;
     const saved = await session.checkpoint(id, [...this.pruneBuilds().values()]);
     const { state, logins } = session.test;

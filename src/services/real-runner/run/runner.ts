@@ -16,7 +16,6 @@ import {
   type Work,
 } from '../../experiments/index.ts';
 import type { LearntRoutine } from '../network/routine.ts';
-import { ExperimentTime } from '../time/experiment-time.ts';
 import type { Instance } from './instance.ts';
 import { complaintIn } from './output.ts';
 import { type Effort, ReplayedStates } from './replayed-states.ts';
@@ -45,6 +44,7 @@ export interface LearntBehaviour {
   readonly routine: LearntRoutine;
   readonly drains: ReadonlyMap<string, boolean>;
   readonly servesInTurn: boolean | undefined;
+  readonly remembersDate: boolean;
 }
 
 /** Opens the session. Close the session even if it rejects. */
@@ -73,7 +73,6 @@ export class RealRunner implements Runner {
   readonly #session: Session;
   /** Null without a recording. */
   readonly #start: CurrentStart | null;
-  readonly #time: ExperimentTime;
   readonly #groupEnds = new Map<string, number>();
   /** The refusals that operations also get with a new login. */
   readonly #usualRefusals = new Set<string>();
@@ -96,7 +95,6 @@ export class RealRunner implements Runner {
     const { program, deployment, waiting } = session;
     this.#session = session;
     this.states = states;
-    this.#time = new ExperimentTime(session);
     this.#start = states === undefined ? null : new CurrentStart(states);
     this.#writesOfStart = deployment.instances.flatMap((instance) =>
       [...instance.backgroundWrites].filter((each) => !instance.writesBeforeListening.has(each)).map((each) => [instance, each] as const),
@@ -136,16 +134,20 @@ export class RealRunner implements Runner {
 
   get learnt(): LearntBehaviour {
     const { drains, servesInTurn } = this.observations;
-    return { routine: this.#session.deployment.tap.routine.learnt, drains, servesInTurn };
+    const { deployment, time } = this.#session;
+    return { routine: deployment.tap.routine.learnt, drains, servesInTurn, remembersDate: time.remembersDate };
   }
 
   /** Adds what another session has learnt. */
-  adopt({ routine, drains, servesInTurn }: LearntBehaviour): void {
+  adopt({ routine, drains, servesInTurn, remembersDate }: LearntBehaviour): void {
     const { observations } = this;
     this.#session.deployment.tap.routine.adopt(routine);
     for (const [operation, isDrained] of drains)
       if (observations.drains.get(operation) !== false) observations.drains.set(operation, isDrained);
     if (servesInTurn !== undefined) observations.servesInTurn ??= servesInTurn;
+    if (!remembersDate || this.#session.time.remembersDate) return;
+    this.#session.time.remembersDate = true;
+    if (!this.#isFresh) this.#requireRestart();
   }
 
   usesUpStart(operation: string): boolean {
@@ -176,11 +178,12 @@ export class RealRunner implements Runner {
       // Interval timers count from process start, so every periodic experiment needs new processes.
       if (experiment.schedule.kind === 'periodic') this.#requireRestart();
       const reply = await this.#carryOut(experiment, processes);
-      if (processes === 'any' || processes === 'traced')
-        await this.#time.checkDate(experiment, reply.outcome, async (restarts) => {
-          if (restarts) this.#requireRestart();
-          return (await this.#carryOut({ ...experiment, isTwin: false }, 'any')).outcome;
-        });
+      const repeat = async (restarts: boolean): Promise<Outcome> => {
+        if (restarts) this.#requireRestart();
+        return (await this.#carryOut({ ...experiment, isTwin: false }, 'any')).outcome;
+      };
+      const mayRepeat = processes === 'any' || processes === 'traced';
+      if (mayRepeat && (await this.#session.time.checkDate(experiment, reply.outcome, repeat))) this.#requireRestart();
       this.onOutcome(experiment, reply.outcome);
       return { ...reply, ...(this.states && { keptBuilds: this.states.pruneBuilds() }) };
     } catch (error) {
@@ -313,7 +316,7 @@ export class RealRunner implements Runner {
       prefix.length + calls.length === 0 && patch === undefined && schedule.kind === 'serial' && settleMs <= this.timing.longWaitMs;
     const shiftMs = isTwin === true && !mayShareTimes ? (this.#groupEnds.get(key) ?? 0) + TWIN_SHIFT_MS - Date.now() : 0;
     this.#isCarryingOut = true;
-    const { outcome: observed, needsRestart } = await this.#time.run(async () => {
+    const { outcome: observed, needsRestart } = await session.time.run(async () => {
       if (shiftMs > 0) await session.waiting.sleep(shiftMs);
       session.deployment.tap.routine.isLearning = isIdle;
       return stage.carryOut();

@@ -11,6 +11,7 @@ import { type HttpRequest, type HttpResponse, sendTo } from '../network/http-mes
 import { Outside } from '../network/outside.ts';
 import type { RealProgram } from '../program.ts';
 import type { RunOptions } from '../results.ts';
+import { ExperimentTime } from '../time/experiment-time.ts';
 import { Caller } from './caller.ts';
 import { Deployment } from './deployment.ts';
 import { FileReview } from './file-review.ts';
@@ -57,6 +58,7 @@ export class Session {
   readonly deployment: Deployment;
   readonly fileReview: FileReview;
   readonly waiting: Waiting;
+  readonly time = new ExperimentTime(this);
   readonly outside: Outside;
   readonly test: TestCode;
   /** Its reason is the error that has ended the search. */

@@ -17,6 +17,7 @@ const LONGEST_REAL_WAIT_MS = 120_000;
 /** If the services break when the date is set back, each skip costs a restart, so only waits at least this long are skipped. */
 const SHORTEST_SKIP_WITH_RESTART_MS = 10_000;
 const SECOND_US = 1e6;
+const FEWEST_CERTAIN_POLLS = 4;
 
 /** Returns the statuses and writes of a run. For a run without operations, returns the polls that ran regularly from the start. */
 function summarizeBehavior({ answers, steps }: Outcome): readonly string[] {
@@ -25,14 +26,18 @@ function summarizeBehavior({ answers, steps }: Outcome): readonly string[] {
   return [...groupBy(steps, ({ node, signature }) => `${node} ${signature}`)].flatMap(([poll, all]) => {
     const [firstUs = 0, lastUs = 0] = [all[0]?.atUs, all.at(-1)?.atUs];
     const periodUs = (lastUs - firstUs) / (all.length - 1);
-    return lastUs - firstUs > SECOND_US && firstUs < 1.5 * periodUs + SECOND_US ? poll : [];
+    if (lastUs - firstUs <= SECOND_US || firstUs >= 1.5 * periodUs + SECOND_US) return [];
+    // Startup jobs with random delays may share a statement. Unlike a slow poll, they have a different interval after each start.
+    const isRare = new Set(all.map(({ atUs }) => Math.floor(atUs / SECOND_US))).size < FEWEST_CERTAIN_POLLS;
+    return isRare ? `${poll} every ${Math.round(periodUs / SECOND_US)} s` : poll;
   });
 }
 
 export class ExperimentTime {
+  /** The services break when the date is set back. All sessions of a search share this result. */
+  remembersDate = false;
   readonly #session: Session;
   readonly #checkedOperations = new Set<string>();
-  #shortestSkipMs = 0;
   /** In the latest experiment, a service has taken a step while the date was ahead. */
   #hasWorkedAhead = false;
 
@@ -44,7 +49,7 @@ export class ExperimentTime {
   async run(carryOut: () => Promise<Outcome>): Promise<{ readonly outcome: Outcome; readonly needsRestart: boolean }> {
     const { waiting, deployment, program } = this.#session;
     const [{ clock, tap }, { cutOffCount }] = [deployment, waiting];
-    waiting.shortestSkipMs = this.#shortestSkipMs;
+    waiting.shortestSkipMs = this.remembersDate ? SHORTEST_SKIP_WITH_RESTART_MS : 0;
     waiting.longestRealMs = LONGEST_REAL_WAIT_MS + 4 * (program.settleMs ?? 0);
     this.#hasWorkedAhead = false;
     tap.onStep = (step) => {
@@ -52,12 +57,33 @@ export class ExperimentTime {
     };
     try {
       const outcome = await carryOut();
-      const needsRestart = clock.dateLeadMs > LONGEST_KEPT_LEAD_MS || (this.#shortestSkipMs > 0 && clock.dateLeadMs > 0);
+      const needsRestart = clock.dateLeadMs > LONGEST_KEPT_LEAD_MS || (this.remembersDate && clock.dateLeadMs > 0);
       return { outcome: waiting.cutOffCount > cutOffCount ? { ...outcome, hit: null } : outcome, needsRestart };
     } finally {
       waiting.shortestSkipMs = waiting.longestRealMs = Number.POSITIVE_INFINITY;
       if (clock.dateLeadMs > 0) await this.#setDateBack();
     }
+  }
+
+  /**
+   * Waits until the workers have run the jobs of a starting state. The state must not hold future dates, so if a service has written
+   * while its date was ahead, the real date has to catch up with that write.
+   */
+  async drain(): Promise<void> {
+    const { waiting, deployment } = this.#session;
+    const { clock, tap } = deployment;
+    let latestWriteMs = 0;
+    tap.onStep = (step) => {
+      if (hasEffect(step) && clock.dateLeadMs > 0) latestWriteMs = clock.dateMs;
+    };
+    if (!this.remembersDate) waiting.shortestSkipMs = 0;
+    try {
+      await waiting.drain();
+    } finally {
+      waiting.shortestSkipMs = Number.POSITIVE_INFINITY;
+      if (clock.dateLeadMs > 0) await this.#setDateBack();
+    }
+    if (latestWriteMs > Date.now()) await waiting.sleep(latestWriteMs - Date.now());
   }
 
   /** Also ends blocking commands such as BRPOP. A worker would otherwise time out while the server still waits for the later date. */
@@ -70,18 +96,20 @@ export class ExperimentTime {
   }
 
   /**
-   * Call after `run`. Detects services that break when the date is set back. `repeat` runs the experiment again, on new processes if
-   * `restarts` is true. A difference that remains after a restart is blamed on an infrequent timer, not on the date.
+   * Call after `run`. Returns true if it finds that the services break when the date is set back. `repeat` runs the experiment again, on
+   * new processes if `restarts` is true. A difference that remains after a restart is blamed on an infrequent timer, not on the date.
    */
-  async checkDate({ calls, schedule, patch }: Experiment, first: Outcome, repeat: (restarts: boolean) => Promise<Outcome>): Promise<void> {
+  async checkDate(experiment: Experiment, first: Outcome, repeat: (restarts: boolean) => Promise<Outcome>): Promise<boolean> {
+    const { calls, schedule, patch } = experiment;
     const operation = calls[0]?.operation ?? '';
     const isPlain = schedule.kind === 'serial' && calls.length <= 1 && patch === undefined && first.durationMs < LONGEST_KEPT_LEAD_MS;
-    if (!isPlain || !this.#hasWorkedAhead || this.#shortestSkipMs > 0 || this.#checkedOperations.has(operation)) return;
+    if (!isPlain || !this.#hasWorkedAhead || this.remembersDate || this.#checkedOperations.has(operation)) return false;
     this.#checkedOperations.add(operation);
     const again = new Set(summarizeBehavior(await repeat(false)));
     const lost = summarizeBehavior(first).filter((trait) => !again.has(trait));
-    if (lost.length === 0) return;
-    this.#shortestSkipMs = SHORTEST_SKIP_WITH_RESTART_MS;
-    if (!summarizeBehavior(await repeat(true)).some((trait) => lost.includes(trait))) this.#shortestSkipMs = 0;
+    if (lost.length === 0) return false;
+    const restarted = await repeat(true);
+    this.remembersDate ||= summarizeBehavior(restarted).some((trait) => lost.includes(trait));
+    return this.remembersDate;
   }
 }
