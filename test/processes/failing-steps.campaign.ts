@@ -37,7 +37,7 @@ describe.skipIf(cannotSkip)('a step that fails', { timeout: 240_000 }, () => {
     expect(verdictOf(await searchFor('lost-commit', server))).toEqual(REPEATED);
   });
 
-  it('a write without a transaction may lose its connection, and a retry must not repeat the call before it', async () => {
+  it('when an autocommit write loses its connection, a retry that repeats the preceding outside call is reported', async () => {
     const retriesBoth = service(`for (;;) try { ${CHARGE} await sql('${TAKE}'); break; } catch {}`);
     const retriesWrite = service(`${CHARGE} for (;;) try { await sql('${TAKE}'); break; } catch {}`);
     const results = await Promise.all([retriesBoth, retriesWrite].map((server) => searchFor('lost-commit', server)));

@@ -90,7 +90,7 @@ describe.skipIf(cannotSkip)('with skipped time', { timeout: 400_000 }, () => {
     expect([verdictOf(fixed), fixed.gone?.name]).toEqual([[], only]);
   });
 
-  it('an hourly job is reported if only a lock that it releases afterwards guards it', async () => {
+  it('an hourly job is reported if its only guard is a lock that is released after each run', async () => {
     const server = `${ENQUEUE} setInterval(async () => { const client = await pool.connect();
       if ((await client.query('SELECT pg_try_advisory_lock(1) AS won')).rows[0].won) await bank('bills');
       await client.query('SELECT pg_advisory_unlock_all()'); client.release(); }, 3_600_000);`;
@@ -98,7 +98,7 @@ describe.skipIf(cannotSkip)('with skipped time', { timeout: 400_000 }, () => {
     expect(findings.map(({ name }) => name.replace(/:[^:]+:/, ':'))).toEqual(['periodic:bank.example']);
   });
 
-  it('a daily job is reported if its scheduler wakes each minute and compares the time', async () => {
+  it('a daily job is reported if its scheduler wakes each minute to check the time of day', async () => {
     const server = `${ENQUEUE} (async () => { for (;;) { const nextMs = (Math.floor(Date.now() / 60_000) + 1) * 60_000;
       await sleep(nextMs + 5 - Date.now()); if (new Date(nextMs).toISOString().includes('T02:17')) await bank('bills'); } })();`;
     const { findings } = await searchWithSkipping(filesOf(server), {}, { only: 'periodic' });

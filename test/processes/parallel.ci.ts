@@ -79,7 +79,7 @@ describe.skipIf(whyNoFence() !== null)('in the fence', { timeout: 240_000 }, () 
     expect(verdictOf(await searchWith(1, folder))).toEqual(RACE);
   });
 
-  it('both workers know that the service breaks when its date is set back, although only one worker checks that', async () => {
+  it('when a worker detects that the service breaks if its date is set back, the other worker learns that too', async () => {
     const onStart = `let latestMs = 0;
 setInterval(() => { if (Date.now() >= latestMs) { latestMs = Date.now(); sql('SELECT count(*) FROM users'); } }, 500);`;
     const adopt = vi.spyOn(RealRunner.prototype, 'adopt');

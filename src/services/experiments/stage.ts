@@ -56,7 +56,10 @@ export interface Stage {
   sleep(ms: number, isOver?: () => boolean): Promise<void>;
   /** Present with the ability `periodic`. */
   readonly timers?: {
-    /** Skips `ms` in steps of up to five minutes, or of one minute if `seeksJobs` and that is cheap. Returns early if it takes too long. */
+    /**
+     * Skips `ms` in steps of up to five minutes. With `seeksJobs`, steps last up to one minute until that gets too slow.
+     * Returns early if skipping takes too much real time.
+     */
     travel(ms: number, seeksJobs?: boolean): Promise<void>;
     /** Stops all but the first instance of each service, until the end of the experiment. */
     keepOneInstance(): Promise<void>;

@@ -1,10 +1,10 @@
-/** The connection is cut before a COMMIT reaches the database, or before a write that commits by itself. Nothing is stored. */
+/** The connection is cut before a COMMIT or an autocommit write reaches the database, so nothing is stored. */
 import { hasEffect, type ServiceStep } from '../steps/index.ts';
 import { hasKeys, isEmbedded } from '../stores/index.ts';
 import type { Trial } from './fault.ts';
 import { afterStep, interruption, transactionsIn, withRetry } from './interruption.ts';
 
-/** For each outside call, the next write, if no transaction contains that write. A retry of both would repeat the call. */
+/** Returns the autocommit writes that directly follow an outside call. Retrying the call with the write would duplicate the call. */
 function autocommitsAfterCalls(path: readonly ServiceStep[]): readonly ServiceStep[] {
   const effects = path.filter(hasEffect);
   const afterCalls = effects.filter(({ kind }, i) => kind === 'write' && effects[i - 1]?.kind === 'call');

@@ -57,7 +57,7 @@ function* cases(search: FaultSearch): ReturnType<CallFault['cases']> {
   const day = withSchedule(search.afterAllOperations(), { kind: 'periodic', travelMs: DAY_MS });
   const outcome = yield* search.attempt(day);
   if (outcome === null) return;
-  if (outcome.heldMs < MINUTE_MS) search.addLimit('periodic work, because a process never paused long enough to skip time');
+  if (outcome.heldMs < MINUTE_MS) search.addLimit('periodic work, because a process was never idle long enough for time to be skipped');
   else if (outcome.heldMs < DAY_MS - MINUTE_MS)
     search.addLimit(`periodic work more than ${formatDuration(outcome.heldMs)} ahead, which took too long to reach`);
   const jobs = jobsIn(outcome, search.stepsOf(outcome));

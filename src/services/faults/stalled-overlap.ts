@@ -7,7 +7,7 @@ import { stall } from './stall.ts';
 
 /** Stall durations on real processes for a lock with an unknown expiry. They outlast locks of 1 min and of 15 min. */
 const DEFAULT_STALLS_MS = [70_000, 970_000];
-/** If a stall outlasts the clients' login, these stalls are tried. They end just before logins of 15 min and of 5 min expire. */
+/** Shorter stalls to try if the clients' login expires during the longest stall. They fit within logins of 15 min and of 5 min. */
 const STALLS_WITHIN_LOGIN_MS = [780_000, 200_000];
 const MARGIN_MS = 1000;
 /** If the lock holder times out, the next stall lasts this fraction of its timeout, so that the holder continues. */

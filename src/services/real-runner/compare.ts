@@ -37,7 +37,7 @@ function timelineOf(
     }));
 }
 
-/** Says what the search left out because time could not be skipped. That is a gap if `only` asks for periodic work. */
+/** Lists the checks that were left out because time could not be skipped. They count as a gap if `only` asks for periodic work. */
 function describeMissingSkips(
   { withoutSkipping }: Limits,
   { findings, leftOut }: ComparisonResult,

@@ -38,7 +38,7 @@ export const accepted: readonly Accepted[] = [
   },
   {
     reason:
-      'These faults and their finding exist only on real processes. The functions of earlier releases simulate, and never return them.',
+      'These faults and their finding exist only on real processes. Functions from earlier releases only simulate and never return them.',
     differences: [
       'Finding.kind: may now be "periodic"',
       'DescribedFinding.kind: may now be "periodic"',

@@ -100,7 +100,7 @@ function limitAsked(args: Arguments): number {
 /** `defined`: the `faults` of the definition, if it names any. Throws LC_USAGE. */
 export function searchAsked(args: Arguments, defined: readonly ProgramFault[] | undefined): SearchAsked {
   const faults = args.has('faults') ? faultsAsked(args.text('faults'), allProgramFaults) : defined;
-  // A partition asks for stalls, but those do not replace it.
+  // `partition` enables stalls on real processes, but only `simulate` tests an actual partition.
   const isSimulated = (kind: ProgramFault): boolean => kind === 'partition' || faultsAskedBy([kind], ABILITIES).length === 0;
   const simulated = faults?.filter(isSimulated).join(', ') ?? '';
   return {

@@ -52,7 +52,7 @@ export function* verdictOf(knowledge: Knowledge, trial: Trial, needsFreshRuns = 
 
 /** With skipped time on real processes, the service also gets this long to repair damage. Outlasts a 15 min lease or cleanup job. */
 export const SLOWEST_SWEEP_MS = 970_000;
-/** An interrupted job gets longer, because queues such as Celery's deliver it again after an hour. */
+/** Replaces `SLOWEST_SWEEP_MS` for an interrupted job, because queues such as Celery's redeliver a job after an hour. */
 export const SLOWEST_REDELIVERY_MS = 4_500_000;
 
 const NEEDS_USED_PROCESSES =
@@ -123,7 +123,7 @@ export class Examiner {
       }
       if (yield* this.#staysTheSame(suspicion, each)) continue;
       const { outcome, verdict } = yield* this.judge(each);
-      // Many logins last 15 min, so the slowest sweep is only a further chance for the service.
+      // The third wait outlasts many logins (15 min). If the login expires only in that wait, the suspicion stands.
       if (this.#knowledge.outcomes.hasLostLogin(outcome)) return later.indexOf(each) < 2 ? null : [suspicion];
       // After a longer wait, a late retry may turn a missing effect into a repeated effect.
       if (suspicion.excuse === 'missing-effect' && verdict.some(({ excuse }) => excuse === undefined)) return verdict;

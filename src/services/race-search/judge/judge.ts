@@ -141,7 +141,7 @@ export class Judge {
   /** Null if a serial run explains the experiment, with the allowed excuses. */
   *judge(): Work<Objection | null> {
     const { experiment, outcome } = this.#trial;
-    // A holder that has timed out no longer uses its lock. The fault `timeout` judges what follows.
+    // A lock holder that has timed out no longer uses its lock. The `timeout` fault covers that case.
     if (outcome.stall === 'gave-up' && overlapFaultOf(experiment) !== undefined) return null;
     const objection = yield* this.#judgeOnce();
     if (objection === null || outcome.stall === undefined) return objection;

@@ -49,7 +49,7 @@ export const OBSTACLES = {
     action: 'lower the limit to 1 in `setup` or `env`',
   },
   'missed-step': { reason: 'a repeated request did not send the statement', action: 'switch off the cache or the sampling that skips it' },
-  'short-login': { reason: 'the login expired while time passed', action: 'let tokens and sessions last two hours in `env`' },
+  'short-login': { reason: 'the login expired during a wait', action: 'set the lifetime of tokens and sessions to two hours in `env`' },
   'not-held': {
     reason: 'the requests did not overlap at the statement',
     action: 'search without `--quick`',

@@ -151,7 +151,7 @@ export class Comparison {
     const state = { findings: findings.all, doubted: new Set([...withdrawn, ...Array.from(unconfirmed.keys(), labelIn)]), end } as const;
     if (this.#hasAnswer) return [];
     // If the search was cut short, a difference may not have been examined yet.
-    const isInDoubt = (name: string): boolean => unconfirmed.has(name) || this.#left.length > 0;
+    const isInDoubt = (name: string): boolean => unconfirmed.has(name) || this.#unfinishedParts.length > 0;
     const ofFaults = this.#units.faultPlaces.describe(this.#survey, findings.all, findings.review, isInDoubt);
     return describePlaces(this.#survey, this.#order.visits.list, {
       ...state,
@@ -162,7 +162,7 @@ export class Comparison {
   }
 
   /** The parts of the search that have not been done. */
-  get #left(): readonly string[] {
+  get #unfinishedParts(): readonly string[] {
     const [{ coverage }, { isQuick, hasEndedList }] = [this, this.#order];
     const parts = [
       [coverage.operations, 'operation', ''],
@@ -184,7 +184,7 @@ export class Comparison {
     const { failures, profiles, withUnreachedSteps } = this.#survey;
     const { idlePlaces, unstableTexts, unusedPatterns } = this.#knowledge.effects.exclusions;
     const { isQuick } = this.#order;
-    const left = this.#left;
+    const left = this.#unfinishedParts;
     const describeFailure = ([operation, error]: readonly [string, string]): string =>
       `${operation}, which never succeeded alone or after other operations (${error})`;
     const never = [...failures].map(describeFailure);

@@ -14,7 +14,7 @@ interface Entry extends Pick<Place, 'kind' | 'operations'> {
   readonly label: string;
   readonly signature: string;
   step: ServiceStep | undefined;
-  /** An experiment at this place was not judged, because its login had expired. */
+  /** An experiment at this place was not judged, because the clients' login had expired. */
   hasLostLogin?: boolean;
   readonly objections: Objection[];
 }
@@ -46,9 +46,9 @@ export class FaultPlaces {
     return Array.from(this.#entries.values(), ({ kind, operations, label, signature, step, objections, hasLostLogin }): Place => {
       const names = objections.map(nameOf);
       const unexcused = objections.flatMap((each) => (each.excuse === undefined ? nameOf(each) : []));
-      const isShownHere = ({ evidence }: ComparisonFinding): boolean =>
+      const hasEvidenceHere = ({ evidence }: ComparisonFinding): boolean =>
         objections.length > 0 && placeKindOf(evidence.experiment) === kind && evidence.outcome?.hit?.step.signature === signature;
-      const finding = findings.find((each) => withAliases(each).some((name) => unexcused.includes(name))) ?? findings.find(isShownHere);
+      const finding = findings.find((each) => withAliases(each).some((name) => unexcused.includes(name))) ?? findings.find(hasEvidenceHere);
       const item = review.find((each) => withAliases(each).some((name) => names.includes(name)));
       const isUnconfirmed = finding === undefined ? unexcused.some(isInDoubt) : finding.isUnconfirmed === true;
       const obstacle =

@@ -151,7 +151,7 @@ export class FixCheck {
 
   #describeNoOrders(label: string): string {
     const { kind, operations } = this.#named;
-    if (namesPeriodicWork(kind)) return 'no periodic work ran, which needs the fault calendar and two instances';
+    if (namesPeriodicWork(kind)) return 'no periodic work ran (testing it needs the `calendar` fault and two instances)';
     if (isKindOfRepetition(kind)) return `${label} was not delivered again, which needs its name in \`atLeastOnce\``;
     if (operations.length === 1) return `${label} was not interrupted, which needs a write and a fault such as kill or reset`;
     return `the calls of ${label} never overlapped`;

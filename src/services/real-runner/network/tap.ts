@@ -80,7 +80,7 @@ export interface Asked {
   readonly failure?: StepFailure | undefined;
 }
 
-/** A connection that has sent no request after this much real time was opened in advance. */
+/** A connection that has sent no request after this much real time is treated as idle, such as a spare connection in a pool. */
 const LONGEST_HANDSHAKE_MS = 1000;
 
 export class Tap {
@@ -182,7 +182,7 @@ export class Tap {
     return link;
   }
 
-  /** A new outside connection counts as an incomplete call until its first request begins. Call the result at that moment. */
+  /** Counts a new outside connection as an incomplete call. Call the returned function when the first request begins. */
   expectCall(socket: Socket): () => void {
     let isExpected = true;
     const end = (): void => {

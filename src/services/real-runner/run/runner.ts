@@ -338,10 +338,10 @@ export class RealRunner implements Runner {
     if (stage.isSpoiled || mustRepeat || hasLateFile) return null;
     const { logins } = session.test;
     if (logins === null) return { outcome, isFresh };
-    const loginNeededMs = outcome.stall === undefined || experiment.probes.length > 0 ? stage.groupEndMs : stage.lastRequestMs;
-    // A session that the service stores may expire during a stall or a long wait.
+    const loginNeededUntilMs = outcome.stall === undefined || experiment.probes.length > 0 ? stage.groupEndMs : stage.lastRequestMs;
+    // A server-side login session may expire during a stall or a long wait.
     const mayBeGone = hasLostProcess || outcome.stall !== undefined || (schedule.kind === 'retry' && schedule.waitMs >= RECOVERY_MS);
-    const prepared = { texts: logins.texts, hasExpired: logins.hasExpired(loginNeededMs), mayBeGone };
+    const prepared = { texts: logins.texts, hasExpired: logins.hasExpired(loginNeededUntilMs), mayBeGone };
     if (this.#start !== null && experiment.start !== undefined) {
       const replayFailures = this.#start.failures ?? {};
       return (await this.#holdsOnStart(this.#start, experiment, outcome, wasRestarted))

@@ -82,7 +82,7 @@ export class RealStage implements Stage {
     return this.#session.deployment.clock.dateMs;
   }
 
-  /** The date at which the group sent its last request. A login has to last until then, and not through a stall that follows. */
+  /** The date at which the group sent its last request. A login must be valid until then, but may expire in a later stall. */
   get lastRequestMs(): number {
     return Math.max(0, ...Array.from(this.#callers.values(), ({ sentAtMs }) => sentAtMs));
   }

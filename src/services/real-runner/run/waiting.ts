@@ -25,6 +25,7 @@ const SHORTEST_SLEEPING_STATEMENT_MS = 20;
 const SILENCE_BEFORE_SKIP_MS = 60;
 /** A coarse wait is cut off after this much real time. */
 const LONGEST_COARSE_WAIT_MS = 45_000;
+/** A `by-minute` wait switches to `coarse` after this much real time. */
 const LONGEST_WAIT_BY_MINUTE_MS = LONGEST_COARSE_WAIT_MS / 3;
 
 export function abortable<T>(promise: Promise<T>, signal: AbortSignal): Promise<T> {

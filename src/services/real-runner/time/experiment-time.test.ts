@@ -10,7 +10,7 @@ const stepOf = (kind: string, seconds = 0) =>
 const pollsAt = (seconds: readonly number[]) =>
   ({ answers: [], durationMs: 32_000, steps: seconds.map((each) => stepOf('read', each)) }) as unknown as Outcome;
 
-/** A session whose services take `step` after 5 s of each wait for jobs. */
+/** A fake session in which each `drain` lasts 5 s and then reports `step`. */
 function sessionWith(step: ServiceStep) {
   const realWaits: number[] = [];
   const clock = {
@@ -53,10 +53,10 @@ it.each([
 });
 
 it.each([
-  ['a poll of each second that stops', [1, 2, 3, 4, 5], [1, 2, 3, 4, 5], true],
-  ['a poll of each 15 s that stops', [15, 30], [14, 29], true],
+  ['a 1 s poll that stops', [1, 2, 3, 4, 5], [1, 2, 3, 4, 5], true],
+  ['a 15 s poll that stops', [15, 30], [14, 29], true],
   ['two startup jobs with random delays', [3, 19], [10, 29], false],
-])('whether %s shows that a service remembers the date', async (_, first, restarted, expected) => {
+])('`checkDate` decides from %s whether a service remembers the date', async (_, first, restarted, expected) => {
   const { time, waiting } = sessionWith(stepOf('read'));
   const { outcome } = await time.run(() => waiting.drain().then(() => pollsAt(first)));
   await time.checkDate(IDLE, outcome, async (restarts) => pollsAt(restarts ? restarted : []));

@@ -17,7 +17,8 @@ const LONGEST_REAL_WAIT_MS = 120_000;
 /** If the services break when the date is set back, each skip costs a restart, so only waits at least this long are skipped. */
 const SHORTEST_SKIP_WITH_RESTART_MS = 10_000;
 const SECOND_US = 1e6;
-const FEWEST_CERTAIN_POLLS = 4;
+/** A statement that ran in fewer distinct seconds than this may come from startup jobs instead of a poll. */
+const FEWEST_RUNS_OF_POLL = 4;
 
 /** Returns the statuses and writes of a run. For a run without operations, returns the polls that ran regularly from the start. */
 function summarizeBehavior({ answers, steps }: Outcome): readonly string[] {
@@ -28,13 +29,13 @@ function summarizeBehavior({ answers, steps }: Outcome): readonly string[] {
     const periodUs = (lastUs - firstUs) / (all.length - 1);
     if (lastUs - firstUs <= SECOND_US || firstUs >= 1.5 * periodUs + SECOND_US) return [];
     // Startup jobs with random delays may share a statement. Unlike a slow poll, they have a different interval after each start.
-    const isRare = new Set(all.map(({ atUs }) => Math.floor(atUs / SECOND_US))).size < FEWEST_CERTAIN_POLLS;
+    const isRare = new Set(all.map(({ atUs }) => Math.floor(atUs / SECOND_US))).size < FEWEST_RUNS_OF_POLL;
     return isRare ? `${poll} every ${Math.round(periodUs / SECOND_US)} s` : poll;
   });
 }
 
 export class ExperimentTime {
-  /** The services break when the date is set back. All sessions of a search share this result. */
+  /** True if the services break when the date is set back. All sessions of a search share this flag. */
   remembersDate = false;
   readonly #session: Session;
   readonly #checkedOperations = new Set<string>();
@@ -66,8 +67,8 @@ export class ExperimentTime {
   }
 
   /**
-   * Waits until the workers have run the jobs of a starting state. The state must not hold future dates, so if a service has written
-   * while its date was ahead, the real date has to catch up with that write.
+   * Waits until the workers have run the jobs of a starting state. The state must not contain future timestamps, so if a service wrote
+   * while its date was ahead, this method also waits until the real date reaches the date of that write.
    */
   async drain(): Promise<void> {
     const { waiting, deployment } = this.#session;
@@ -96,7 +97,7 @@ export class ExperimentTime {
   }
 
   /**
-   * Call after `run`. Returns true if it finds that the services break when the date is set back. `repeat` runs the experiment again, on
+   * Call after `run`. Returns true on detecting that the services break when the date is set back. `repeat` runs the experiment again, on
    * new processes if `restarts` is true. A difference that remains after a restart is blamed on an infrequent timer, not on the date.
    */
   async checkDate(experiment: Experiment, first: Outcome, repeat: (restarts: boolean) => Promise<Outcome>): Promise<boolean> {

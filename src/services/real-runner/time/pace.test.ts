@@ -39,14 +39,14 @@ it('a coarse day ignores heartbeats, and stops at every fifth minute and at the 
   expect(longestStepIn(late)).toBe(300_000);
 });
 
-it('the search for jobs stops at every minute, until the services have taken many steps', () => {
+it('a by-minute wait stops at every minute, until the services have taken many steps', () => {
   expect(longestStepIn(datesOf(new Pace('by-minute'), 24 * HOUR_MS))).toBe(60_000);
   expect(longestStepIn(datesOf(new Pace('by-minute'), 24 * HOUR_MS, 10_000))).toBe(300_000);
 });
 
-it('a day that looks for jobs stops at every minute, unless that has become too slow', () => {
-  const hurried = new Pace('by-minute');
-  hurried.stopSeeingEachMinute();
-  const longestSteps = [new Pace('by-minute'), hurried].map((pace) => longestStepIn(datesOf(pace, 24 * HOUR_MS)));
+it('a by-minute wait takes 5 min steps after `stopSeeingEachMinute`', () => {
+  const switched = new Pace('by-minute');
+  switched.stopSeeingEachMinute();
+  const longestSteps = [new Pace('by-minute'), switched].map((pace) => longestStepIn(datesOf(pace, 24 * HOUR_MS)));
   expect(longestSteps).toEqual([60_000, 300_000]);
 });

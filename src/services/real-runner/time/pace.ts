@@ -15,11 +15,14 @@ const STEPS_PER_HEARTBEAT = 3;
 /** A heartbeat has stopped after this many periods of silence. */
 const SILENT_PERIODS = 5;
 
-/** A scheduler that wakes each minute has to see the minute before its job. After this many service steps, that gets too slow. */
+/** After this many service steps, a `by-minute` wait takes coarse steps, because stopping at every minute is too slow. */
 const MOST_STEPS_BY_MINUTE = 1000;
 const HOUR_MS = 60 * MINUTE_MS;
 
-/** Both kinds of coarse wait ignore heartbeats, so leases may expire in them. `by-minute` looks for periodic jobs. */
+/**
+ * `by-minute` and `coarse` waits ignore heartbeats, so leases may expire during them. `by-minute` is for finding periodic jobs:
+ * a scheduler that wakes each minute runs a job only if the clock also stops in the minute before the job.
+ */
 export type Coarseness = 'fine' | 'by-minute' | 'coarse';
 
 const timeToGrid = (dateMs: number, gridMs: number): number => gridMs - ((dateMs - GRID_OFFSET_MS + 1) % gridMs) + 1;
@@ -34,7 +37,7 @@ export class Pace {
     this.#coarseness = coarseness;
   }
 
-  /** Makes the rest of a wait faster. */
+  /** Switches a `by-minute` wait to the faster `coarse` steps. */
   stopSeeingEachMinute(): void {
     if (this.#coarseness === 'by-minute') this.#coarseness = 'coarse';
   }
@@ -56,12 +59,12 @@ export class Pace {
   /** Returns the limits for the next clock step. `steps` are the experiment's service steps so far, and `dateMs` is the services' date. */
   next(steps: readonly ServiceStep[], elapsedMs: number, dateMs: number): { readonly mostMs: number; readonly grainMs: number } {
     const fineMs = Math.min(MINUTE_MS, Math.max(elapsedMs / 50, (elapsedMs - MINUTE_MS) / 4));
-    const seesEachMinute = this.#coarseness === 'by-minute' && steps.length < MOST_STEPS_BY_MINUTE;
-    const coarseMs = Math.min(elapsedMs / 2, seesEachMinute ? MINUTE_MS : HOUR_MS);
+    const stopsEachMinute = this.#coarseness === 'by-minute' && steps.length < MOST_STEPS_BY_MINUTE;
+    const coarseMs = Math.min(elapsedMs / 2, stopsEachMinute ? MINUTE_MS : HOUR_MS);
     const wantedMs =
       this.#coarseness !== 'fine' ? coarseMs : Math.min(fineMs, this.#shortestHeartbeatMs(steps, elapsedMs) / STEPS_PER_HEARTBEAT);
     const grainMs = GRAINS_MS.findLast((ms) => ms <= wantedMs) ?? (GRAINS_MS[0] as number);
-    const lastMinuteMs = timeToGrid(dateMs + MINUTE_MS, HOUR_MS);
-    return { grainMs, mostMs: grainMs < 1000 ? MINUTE_MS : Math.min(timeToGrid(dateMs, grainMs), lastMinuteMs) };
+    const untilMinute59Ms = timeToGrid(dateMs + MINUTE_MS, HOUR_MS);
+    return { grainMs, mostMs: grainMs < 1000 ? MINUTE_MS : Math.min(timeToGrid(dateMs, grainMs), untilMinute59Ms) };
   }
 }
