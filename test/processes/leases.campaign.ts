@@ -29,12 +29,6 @@ describe.skipIf(cannotSkip)('with skipped time', { timeout: 400_000 }, () => {
     ]);
   });
 
-  it('the job of a killed worker is not reported as lost if it is delivered again after an hour', async () => {
-    const finish = "await sql('WITH done AS (UPDATE jobs SET is_done = true RETURNING id) INSERT INTO pages SELECT id FROM done');";
-    const result = await searchWithSkipping(filesOf(worker('1 hour', finish)), {}, { interruptions: ['kill'], only: 'retry:buy' });
-    expect(verdictOf(result)).toEqual([]);
-  });
-
   it('time skipped in earlier experiments does not expire an offer in the starting state', async () => {
     const schema = `${JOBS} CREATE TABLE offers AS SELECT now() + '30 min' AS ends;`;
     const server = worker('40 min', FINISH).replace(
@@ -52,6 +46,16 @@ describe.skipIf(cannotSkip)('with skipped time', { timeout: 400_000 }, () => {
       state.token = `${encode({ alg: 'HS256' })}.${encode({ exp: Math.floor(Date.now() / 1000) + 60 * minutes })}.signature`;
     },
   });
+
+  it('the job of a killed worker is not reported as lost if it is delivered again after an hour', async () => {
+    const finish = "await sql('WITH done AS (UPDATE jobs SET is_done = true RETURNING id) INSERT INTO pages SELECT id FROM done');";
+    const result = await searchWithSkipping(filesOf(worker('1 hour', finish)), loginFor(15), {
+      interruptions: ['kill'],
+      only: 'retry:buy',
+    });
+    expect(verdictOf(result)).toEqual([]);
+  });
+
   const lockedFor = (lease: string) =>
     service(`const won = await sql("UPDATE leader SET until = now() + '${lease}' WHERE name = '' AND until <= now() RETURNING 1");
       if (won.length > 0) { await bank('charges'); await sql("UPDATE leader SET name = 'paid'"); }`) + BANK;
@@ -103,6 +107,16 @@ describe.skipIf(cannotSkip)('with skipped time', { timeout: 400_000 }, () => {
       await sleep(nextMs + 5 - Date.now()); if (new Date(nextMs).toISOString().includes('T02:17')) await bank('bills'); } })();`;
     const { findings } = await searchWithSkipping(filesOf(server), {}, { only: 'periodic' });
     expect(findings.map(({ name }) => name.replace(/:[^:]+:/, ':'))).toEqual(['periodic:bank.example']);
+  });
+
+  it('a due row is reported as handled twice although the instances poll five seconds apart', async () => {
+    const schema = `${JOBS} CREATE TABLE plans AS SELECT 1 AS id, now() + '1 hour' AS due; CREATE SEQUENCE starts;`;
+    const server = `${ENQUEUE} (async () => { const [{ n }] = await sql("SELECT nextval('starts')::int AS n");
+      for (;;) { await sleep(10_000 - ((Date.now() + 5000 * n) % 10_000));
+        if ((await sql('SELECT id FROM plans WHERE due <= now()')).length > 0) { await bank('bills'); await sql('DELETE FROM plans'); } } })();`;
+    const { findings, notTested } = await searchWithSkipping(filesOf(server, schema), {}, { only: 'periodic' });
+    expect(findings.map(({ name }) => name.replace(/:[^:]+:/, ':'))).toEqual(['periodic:bank.example']);
+    expect(notTested).toContain('stalls and failing steps within periodic jobs');
   });
 
   it('without skipping, the search says once what it leaves out', async () => {

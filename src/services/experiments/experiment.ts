@@ -126,6 +126,8 @@ export interface PeriodicSchedule {
   /** The service that runs the job, and the data that the job writes, as in the `writes` of a step. */
   readonly service?: string;
   readonly data?: readonly string[];
+  /** A poll begins the job, so the target step is held until every instance has polled. */
+  readonly isPolled?: true;
   /** Only the first instance of each service runs. */
   readonly hasOneInstance?: true;
 }

@@ -27,6 +27,9 @@ const serviceOf = ({ signature }: ServiceStep): string => signature.split(' ', 1
 const canBeDuplicated = (step: ServiceStep): boolean =>
   hasEffect(step) && (step.kind === 'call' || step.accesses.some(({ action }) => action !== 'delete'));
 
+const isEmptyPollFor = (job: readonly ServiceStep[], { isEmpty, idleSignature, atUs }: ServiceStep): boolean =>
+  isEmpty && idleSignature === job[0]?.idleSignature && atUs < (job[0]?.atUs ?? 0);
+
 /** The schedules for each moment at which a service with several instances begins new work. */
 function jobsIn({ steps: all }: Outcome, steps: readonly ServiceStep[]): readonly (readonly PeriodicSchedule[])[] {
   const nodes = groupBy(all, serviceOf);
@@ -45,7 +48,10 @@ function jobsIn({ steps: all }: Outcome, steps: readonly ServiceStep[]): readonl
     const data = [...new Set(steps.filter(({ atUs }) => Math.abs(atUs - write.atUs) < 1000 * JOB_MS).flatMap(({ writes }) => writes))];
     // A timer may also fire late, when another instance has finished the job and released the lock.
     const aims = write.kind === 'lock' ? [aim, { ...aim, isBefore: true }] : [aim];
-    return [aims.map((each) => ({ kind: 'periodic', travelMs, aim: each, service: serviceOf(write), data }) as const)];
+    const isPolled = read !== undefined && write.kind !== 'lock' && all.some((step) => isEmptyPollFor(job, step));
+    return [
+      aims.map((each) => ({ kind: 'periodic', travelMs, aim: each, service: serviceOf(write), data, ...(isPolled && { isPolled }) })),
+    ];
   });
 }
 
@@ -60,7 +66,9 @@ function* cases(search: FaultSearch): ReturnType<CallFault['cases']> {
   if (outcome.heldMs < MINUTE_MS) search.addLimit('periodic work, because a process was never idle long enough for time to be skipped');
   else if (outcome.heldMs < DAY_MS - MINUTE_MS)
     search.addLimit(`periodic work more than ${formatDuration(outcome.heldMs)} ahead, which took too long to reach`);
-  const jobs = jobsIn(outcome, search.stepsOf(outcome));
+  const steps = search.stepsOf(outcome);
+  if (steps.some((step) => step.kind === 'call' && hasEffect(step))) search.addLimit('stalls and failing steps within periodic jobs');
+  const jobs = jobsIn(outcome, steps);
   if (jobs.length > MOST_JOBS) search.addLimit(`${jobs.length - MOST_JOBS} of ${jobs.length} periodic jobs (those that fire first)`);
   for (const job of jobs.slice(-MOST_JOBS).flat()) yield* search.attempt(withSchedule(day, job));
 }
@@ -74,7 +82,7 @@ export const periodic: CallFault<PeriodicSchedule> = {
   findingKind: 'periodic',
   isIn: ({ schedule }) => schedule.kind === 'periodic',
   cases,
-  async run(stage, _, { travelMs, aim, hasOneInstance }) {
+  async run(stage, _, { travelMs, aim, isPolled, hasOneInstance }) {
     const [startMs, result] = [stage.nowMs, { answers: [], wasBlocked: false, hit: null as Outcome['hit'] }];
     if (hasOneInstance) await stage.timers?.keepOneInstance();
     await stage.timers?.travel(travelMs, aim === undefined);
@@ -87,7 +95,7 @@ export const periodic: CallFault<PeriodicSchedule> = {
     });
     await stage.sleep(LONGEST_WATCH_MS, () => result.hit !== null);
     const heldMs = stage.nowMs - startMs;
-    await stage.sleep(stage.timing.longestHoldMs);
+    await stage.sleep(isPolled ? Math.max(stage.timing.longWaitMs, stage.timing.longestHoldMs) : stage.timing.longestHoldMs);
     stage.control.release();
     await stage.sleep(JOB_MS);
     return { ...result, heldMs };

@@ -103,9 +103,9 @@ export class Examiner {
       this.#knowledge.isRealTime === true && SKIPPED_TIME_ABILITIES.every((each) => this.#knowledge.abilities.includes(each));
     const withLongerWait = faultOf(experiment)?.withLongerWait;
     const settled = hasBackgroundWork && calls.length > 0 ? [{ ...experiment, settleMs: settleMs + longWaitMs }] : [];
-    const longestMs = suspicion.trial.outcome.hit?.step.isBackground === true ? SLOWEST_REDELIVERY_MS : SLOWEST_SWEEP_MS;
+    const longWaits = [SLOWEST_SWEEP_MS, ...(suspicion.trial.outcome.hit?.step.isBackground === true ? [SLOWEST_REDELIVERY_MS] : [])];
     const later = withLongerWait
-      ? [longWaitMs, recoveryMs, ...(skipsTime && suspicion.excuse === undefined ? [longestMs] : [])].map((ms) => ({
+      ? [longWaitMs, recoveryMs, ...(skipsTime && suspicion.excuse === undefined ? longWaits : [])].map((ms) => ({
           ...experiment,
           schedule: withLongerWait(schedule, ms),
         }))

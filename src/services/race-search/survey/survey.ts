@@ -322,7 +322,7 @@ export class Survey {
     const [prefix = [], calls = []] = [experiment.prefix, experiment.calls].map((all) =>
       all.map((call) => this.callOf(call, call.id, call.instance)),
     );
-    return { ...experiment, prefix, calls, settleMs: Math.max(...calls.map(({ settleMs }) => settleMs)) };
+    return { ...experiment, prefix, calls, settleMs: Math.max(this.timing.quietMs, ...calls.map(({ settleMs }) => settleMs)) };
   }
 
   /** Whether a job of one operation uses what the other operation uses, apart from a queue to which both only add. */

@@ -262,7 +262,8 @@ export class RealRunner implements Runner {
 
   /** Returns false if the outcome may be due to a starting state that was used up. That state has then been built again. */
   async #holdsOnStart(start: CurrentStart, experiment: Experiment, outcome: Outcome, wasRestarted: boolean): Promise<boolean> {
-    const hasExpired = this.#session.test.logins?.tokenEndsMs.some((ms) => ms > performance.timeOrigin && ms <= Date.now());
+    const { dateMs } = this.#session.deployment.clock;
+    const hasExpired = this.#session.test.logins?.tokenEndsMs.some((ms) => ms > performance.timeOrigin && ms <= dateMs);
     const needsTokens = hasExpired && this.#repeatedWithNewTokens !== experiment && refusalsIn(experiment, outcome).length > 0;
     if (needsTokens) this.#repeatedWithNewTokens = experiment;
     const effort = needsTokens ? 'rebuild' : start.judge(experiment, outcome);
@@ -291,8 +292,8 @@ export class RealRunner implements Runner {
     const session = this.#session;
     const restarts = mustBeFresh || this.#needsRestart || session.deployment.instances.some(({ isUp }) => !isUp);
     const hasLostLogins = this.#keepsLoginsInMemory && (restarts || this.#hasRestarted);
-    const needsPrepare = hasLostLogins || session.test.logins?.hasExpired(Date.now() + LOGIN_MARGIN_MS) === true;
-    if (needsPrepare || !(await (restarts ? this.#restart() : session.restore()))) await this.#renew();
+    const needsPrepare = hasLostLogins || session.test.logins?.hasExpired(session.deployment.clock.dateMs + LOGIN_MARGIN_MS) === true;
+    if (needsPrepare || session.hasFutureCheckpoint || !(await (restarts ? this.#restart() : session.restore()))) await this.#renew();
   }
 
   /** Null: the experiment has to be carried out again. */
@@ -300,7 +301,7 @@ export class RealRunner implements Runner {
     experiment: Experiment,
     processes: ExperimentRequest['processes'],
   ): Promise<{ readonly outcome: Outcome; readonly isFresh: boolean } | null> {
-    const session = this.#session;
+    const [session, { clock }] = [this.#session, this.#session.deployment];
     const key = keyOfTwins(experiment);
     const effort = this.#needsRestart ? 'restart' : this.#hasRestarted && this.#keepsLoginsInMemory ? 'rebuild' : 'continue';
     this.#noteBuilt((await this.#start?.enter(experiment, effort)) ?? null);
@@ -314,7 +315,7 @@ export class RealRunner implements Runner {
     const { prefix, calls, patch, schedule, settleMs, isTwin, mayShareTimes } = experiment;
     const isIdle =
       prefix.length + calls.length === 0 && patch === undefined && schedule.kind === 'serial' && settleMs <= this.timing.longWaitMs;
-    const shiftMs = isTwin === true && !mayShareTimes ? (this.#groupEnds.get(key) ?? 0) + TWIN_SHIFT_MS - Date.now() : 0;
+    const shiftMs = isTwin === true && !mayShareTimes ? (this.#groupEnds.get(key) ?? 0) + TWIN_SHIFT_MS - clock.dateMs : 0;
     this.#isCarryingOut = true;
     const { outcome: observed, needsRestart } = await session.time.run(async () => {
       if (shiftMs > 0) await session.waiting.sleep(shiftMs);
@@ -330,7 +331,7 @@ export class RealRunner implements Runner {
     this.#isFresh = false;
     this.#hasRestarted ||= hasLostProcess;
     this.#needsRestart = [outcome.answers, outcome.prefixAnswers, outcome.probeAnswers].flat().some(({ error }) => error === 'LC_TIMEOUT');
-    if (experiment.isTwin !== true) this.#groupEnds.set(key, Math.min(Date.now(), stage.groupEndMs));
+    if (experiment.isTwin !== true) this.#groupEnds.set(key, Math.min(clock.dateMs, stage.groupEndMs));
     this.#mustStopAll = mustRestart || needsRestart;
     this.#needsRestart ||= this.#mustStopAll;
     const { hasLateFile } = session.deployment.sqlite;
@@ -338,7 +339,8 @@ export class RealRunner implements Runner {
     if (stage.isSpoiled || mustRepeat || hasLateFile) return null;
     const { logins } = session.test;
     if (logins === null) return { outcome, isFresh };
-    const loginNeededUntilMs = outcome.stall === undefined || experiment.probes.length > 0 ? stage.groupEndMs : stage.lastRequestMs;
+    const endsWithoutClient = outcome.stall !== undefined || (schedule.kind === 'retry' && outcome.hit?.step.isBackground === true);
+    const loginNeededUntilMs = endsWithoutClient && experiment.probes.length === 0 ? stage.lastRequestMs : stage.groupEndMs;
     // A server-side login session may expire during a stall or a long wait.
     const mayBeGone = hasLostProcess || outcome.stall !== undefined || (schedule.kind === 'retry' && schedule.waitMs >= RECOVERY_MS);
     const prepared = { texts: logins.texts, hasExpired: logins.hasExpired(loginNeededUntilMs), mayBeGone };

@@ -84,6 +84,8 @@ export class Session {
   #hasSkippedSetup = false;
   /** Advances the stubs' random number generator, so that stubs do not repeat the ids they generated during the saved `setup`. */
   #skipIdsOfSetup = (): void => undefined;
+  /** The services' date at the current checkpoint. */
+  #checkpointDateMs = 0;
   #nextCallId = 0;
   #latestRequest = 'It had sent no request.';
 
@@ -119,6 +121,11 @@ export class Session {
   /** Whether background work and slow pollers are watched for longer, because skipped time makes that cheap. */
   get watchesLonger(): boolean {
     return this.#options.quick !== true && this.deployment.clock.obstacle === null;
+  }
+
+  /** Whether the date has been set back behind the current checkpoint, which may then contain future timestamps. */
+  get hasFutureCheckpoint(): boolean {
+    return this.#checkpointDateMs > this.deployment.clock.dateMs;
   }
 
   /** Where the code of the test reaches the first instance. */
@@ -159,6 +166,8 @@ export class Session {
   /** Begins again from the result of `setup`. */
   async renew(): Promise<void> {
     await this.deployment.reset();
+    await this.deployment.clock.setDateBack();
+    this.#checkpointDateMs = 0;
     await this.#repeatWithNewSetup(() => this.#launch());
     await this.watchContents();
   }
@@ -338,19 +347,22 @@ export class Session {
   /** From now on, `restore` returns to this moment. Of the earlier checkpoints, only those with `keptIds` may still be loaded. */
   async checkpoint(id: number, keptIds: readonly number[]): Promise<SavedState> {
     const { contents } = this;
-    const { fileStates, tap } = this.deployment;
+    const { clock, fileStates, tap } = this.deployment;
     const { startsWithNewFiles } = fileStates;
     await this.pause();
     const rows = await abortable((contents as Contents).checkpoint(), this.signal);
     const selectTestState = this.test.remember();
     await fileStates.save(id, keptIds);
     tap.resume();
+    const { dateMs } = clock;
+    this.#checkpointDateMs = dateMs;
     return {
       bytes: (await fileStates.changesSince('first')).reduce((sum, { bytes = 0 }) => sum + bytes, rows.bytes),
-      isOutdated: () => this.contents !== contents || fileStates.startsWithNewFiles !== startsWithNewFiles,
+      isOutdated: () => this.contents !== contents || fileStates.startsWithNewFiles !== startsWithNewFiles || dateMs > clock.dateMs,
       load: async () => {
         if (fileStates.findRestartCause(await fileStates.changesSince(id)) !== undefined) return false;
         await this.pause();
+        this.#checkpointDateMs = dateMs;
         return (await abortable(rows.select(), this.signal)) && selectTestState() && this.restore(id);
       },
     };

@@ -41,8 +41,8 @@ export class Waiting {
   readonly quietMs: number;
   /** How often the services have not come to rest. */
   restlessCount = 0;
-  /** Waits shorter than this take real time. Infinite between experiments, when the date must not run ahead. */
-  shortestSkipMs = Number.POSITIVE_INFINITY;
+  /** False between experiments, when the date must not run ahead. */
+  skipsTime = false;
   /** If time turns out not to be skippable, a wait is cut off when more than this is left. */
   longestRealMs = Number.POSITIVE_INFINITY;
   /** How often a wait was cut off because time could not be skipped. */
@@ -84,8 +84,8 @@ export class Waiting {
     for (let leftMs = ms; leftMs > 0; leftMs = endMs - performance.now()) await this.#tick(leftMs);
   }
 
-  #maySkip(ms: number): boolean {
-    return ms >= this.shortestSkipMs && this.#deployment.clock.obstacle === null;
+  get #maySkip(): boolean {
+    return this.skipsTime && this.#deployment.clock.obstacle === null;
   }
 
   /** Advances the clock by one step, unless a service is waiting for Lightcone. Resolves with the time elapsed on the services' clock. */
@@ -138,7 +138,7 @@ export class Waiting {
       if (idleMs >= limitMs || performance.now() > endMs) return false;
       const { activity } = tap.routine;
       // With no request in flight, an unlimited wait is waiting for the operation's own code, which runs in real time.
-      const maySkip = this.#maySkip(0) && (!isEndless || this.#deployment.instances.some(({ serving }) => serving.size > 0));
+      const maySkip = this.#maySkip && (!isEndless || this.#deployment.instances.some(({ serving }) => serving.size > 0));
       const passedMs =
         maySkip && silentMs >= SILENCE_BEFORE_SKIP_MS && tap.awaitingLinks.length === 0
           ? await this.#skip(Math.min(1000, limitMs - idleMs), LONGEST_TICK_MS)
@@ -200,7 +200,7 @@ export class Waiting {
       if (isOver?.() === true) return true;
       if (coarseness !== 'fine' && performance.now() - realStartMs > LONGEST_COARSE_WAIT_MS) break;
       if (performance.now() - realStartMs > LONGEST_WAIT_BY_MINUTE_MS) pace.stopSeeingEachMinute();
-      if (this.#maySkip(ms) && leftMs > 2) {
+      if (this.#maySkip && leftMs > 2) {
         const { mostMs, grainMs } = pace.next(tap.control.steps, clock.nowMs - startMs, clock.dateMs);
         const { leadMs } = clock;
         await this.#skip(Math.min(leftMs, mostMs), grainMs);

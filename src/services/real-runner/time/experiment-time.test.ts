@@ -22,10 +22,10 @@ function sessionWith(step: ServiceStep) {
   };
   const tap = { onStep: (_: ServiceStep) => {}, routine: { isLearning: true, learnt: { polls: new Map() } } };
   const waiting = {
-    shortestSkipMs: Number.POSITIVE_INFINITY,
+    skipsTime: false,
     sleep: async (ms: number) => realWaits.push(ms),
     async drain() {
-      if (waiting.shortestSkipMs === 0) clock.dateLeadMs += 5000;
+      if (waiting.skipsTime) clock.dateLeadMs += 5000;
       else realWaits.push(5000);
       tap.onStep(step);
     },
@@ -41,15 +41,28 @@ function sessionWith(step: ServiceStep) {
 afterEach(() => vi.useRealTimers());
 
 it.each([
-  ['is skipped if the workers only read', 'read', false, []],
-  ['lasts until the real date reaches the latest write of a worker', 'write', false, [5000]],
-  ['takes real time if the services remember the date', 'read', true, [5000]],
+  ['is skipped if the workers only read', 'read', false, [[], 0]],
+  ['lasts until the real date reaches the latest write of a worker', 'write', false, [[5000], 0]],
+  ['leaves the date ahead if the services remember the date', 'write', true, [[], 5000]],
 ])('the wait for the jobs of a starting state %s', async (_, kind, remembersDate, expected) => {
   vi.useFakeTimers();
   const { time, realWaits, clock } = sessionWith(stepOf(kind));
   time.remembersDate = remembersDate;
   await time.drain();
-  expect([realWaits, clock.dateLeadMs]).toEqual([expected, 0]);
+  expect([realWaits, clock.dateLeadMs]).toEqual(expected);
+});
+
+it('a remembered date stays ahead until the skips add up to 100 s, and is then set back with a restart', async () => {
+  const { time, clock } = sessionWith(stepOf('read'));
+  time.remembersDate = true;
+  const skip = async (ms: number) => {
+    const { needsRestart } = await time.run(async () => Object.assign(clock, { dateLeadMs: clock.dateLeadMs + ms }) && pollsAt([]));
+    return [needsRestart, clock.dateLeadMs];
+  };
+  expect([await skip(60_000), await skip(60_000)]).toEqual([
+    [false, 60_000],
+    [true, 0],
+  ]);
 });
 
 it.each([

@@ -3,7 +3,7 @@
  *
  * A process may remember the later date: a scheduler then goes quiet, and a Snowflake id generator refuses to work. So the services
  * are restarted after a long skip. After a short skip, the first serial run of each operation is repeated at once. If the repeat shows
- * that a process remembers the date, short waits take real time from then on.
+ * that a process remembers the date, the date stays ahead from then on, until the skips add up to a long skip.
  */
 import { groupBy } from '../../../base/core/index.ts';
 import type { Experiment, Outcome } from '../../experiments/index.ts';
@@ -14,8 +14,6 @@ import type { Session } from '../run/session.ts';
 const LONGEST_KEPT_LEAD_MS = 100_000;
 /** If time turns out not to be skippable, waits up to this long still finish in real time, such as for a cleanup job. */
 const LONGEST_REAL_WAIT_MS = 120_000;
-/** If the services break when the date is set back, each skip costs a restart, so only waits at least this long are skipped. */
-const SHORTEST_SKIP_WITH_RESTART_MS = 10_000;
 const SECOND_US = 1e6;
 /** A statement that ran in fewer distinct seconds than this may come from startup jobs instead of a poll. */
 const FEWEST_RUNS_OF_POLL = 4;
@@ -50,7 +48,7 @@ export class ExperimentTime {
   async run(carryOut: () => Promise<Outcome>): Promise<{ readonly outcome: Outcome; readonly needsRestart: boolean }> {
     const { waiting, deployment, program } = this.#session;
     const [{ clock, tap }, { cutOffCount }] = [deployment, waiting];
-    waiting.shortestSkipMs = this.remembersDate ? SHORTEST_SKIP_WITH_RESTART_MS : 0;
+    waiting.skipsTime = true;
     waiting.longestRealMs = LONGEST_REAL_WAIT_MS + 4 * (program.settleMs ?? 0);
     this.#hasWorkedAhead = false;
     tap.onStep = (step) => {
@@ -58,17 +56,17 @@ export class ExperimentTime {
     };
     try {
       const outcome = await carryOut();
-      const needsRestart = clock.dateLeadMs > LONGEST_KEPT_LEAD_MS || (this.remembersDate && clock.dateLeadMs > 0);
+      const needsRestart = clock.dateLeadMs > LONGEST_KEPT_LEAD_MS;
       return { outcome: waiting.cutOffCount > cutOffCount ? { ...outcome, hit: null } : outcome, needsRestart };
     } finally {
-      waiting.shortestSkipMs = waiting.longestRealMs = Number.POSITIVE_INFINITY;
-      if (clock.dateLeadMs > 0) await this.#setDateBack();
+      [waiting.skipsTime, waiting.longestRealMs] = [false, Number.POSITIVE_INFINITY];
+      if (clock.dateLeadMs > (this.remembersDate ? LONGEST_KEPT_LEAD_MS : 0)) await this.#setDateBack();
     }
   }
 
   /**
    * Waits until the workers have run the jobs of a starting state. The state must not contain future timestamps, so if a service wrote
-   * while its date was ahead, this method also waits until the real date reaches the date of that write.
+   * while its date was ahead, this method also waits until the date reaches that write again.
    */
   async drain(): Promise<void> {
     const { waiting, deployment } = this.#session;
@@ -77,14 +75,14 @@ export class ExperimentTime {
     tap.onStep = (step) => {
       if (hasEffect(step) && clock.dateLeadMs > 0) latestWriteMs = clock.dateMs;
     };
-    if (!this.remembersDate) waiting.shortestSkipMs = 0;
+    waiting.skipsTime = clock.dateLeadMs < LONGEST_KEPT_LEAD_MS / 2;
     try {
       await waiting.drain();
     } finally {
-      waiting.shortestSkipMs = Number.POSITIVE_INFINITY;
-      if (clock.dateLeadMs > 0) await this.#setDateBack();
+      waiting.skipsTime = false;
+      if (clock.dateLeadMs > 0 && !this.remembersDate) await this.#setDateBack();
     }
-    if (latestWriteMs > Date.now()) await waiting.sleep(latestWriteMs - Date.now());
+    if (latestWriteMs > clock.dateMs) await waiting.sleep(latestWriteMs - clock.dateMs);
   }
 
   /** Also ends blocking commands such as BRPOP. A worker would otherwise time out while the server still waits for the later date. */
