@@ -110,10 +110,10 @@ describe.skipIf(cannotSkip)('with skipped time', { timeout: 400_000 }, () => {
   });
 
   it('a due row is reported as handled twice although the instances poll five seconds apart', async () => {
-    const schema = `${JOBS} CREATE TABLE plans AS SELECT 1 AS id, now() + '1 hour' AS due; CREATE SEQUENCE starts;`;
+    const schema = `${JOBS} ALTER TABLE jobs ADD due timestamptz DEFAULT now() + '50 s'; CREATE SEQUENCE starts;`;
     const server = `${ENQUEUE} (async () => { const [{ n }] = await sql("SELECT nextval('starts')::int AS n");
       for (;;) { await sleep(10_000 - ((Date.now() + 5000 * n) % 10_000));
-        if ((await sql('SELECT id FROM plans WHERE due <= now()')).length > 0) { await bank('bills'); await sql('DELETE FROM plans'); } } })();`;
+        if ((await sql('SELECT id FROM jobs WHERE due <= now()')).length > 0) { await bank('bills'); await sql('DELETE FROM jobs'); } } })();`;
     const { findings, notTested } = await searchWithSkipping(filesOf(server, schema), {}, { only: 'periodic' });
     expect(findings.map(({ name }) => name.replace(/:[^:]+:/, ':'))).toEqual(['periodic:bank.example']);
     expect(notTested).toContain('stalls and failing steps within periodic jobs');

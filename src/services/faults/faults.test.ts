@@ -292,6 +292,12 @@ describe('the steps to which a fault applies', () => {
     ];
     expect(aimsOf(experimentsOf(periodic, outcomeOf({ steps, heldMs: 9e7 })))).toEqual(['web SELECT', 'web LOCK', 'web LOCK']);
   });
+
+  it('a periodic job is held at its read even if one instance reads first and another writes first', () => {
+    const at = { atUs: 3.6e9, accesses: [] };
+    const steps = [stepOf('web SELECT', { ...at, node: 1 }), writeOf('web POST /a', { ...at, kind: 'call', node: 2 })];
+    expect(aimsOf(experimentsOf(periodic, outcomeOf({ steps, heldMs: 9e7 })))).toEqual(['web SELECT']);
+  });
 });
 
 describe('on a stage', () => {

@@ -42,7 +42,7 @@ function jobsIn({ steps: all }: Outcome, steps: readonly ServiceStep[]): readonl
     const write = job.find((step) => (hasEffect(step) || step.kind === 'lock') && isReplicated(step));
     if (write === undefined || !job.some(canBeDuplicated)) return [];
     // Hold the lock step while other instances compete for it. Without a lock, hold the last read before the write, so that it goes stale.
-    const read = job.slice(0, job.indexOf(write)).findLast(({ node, kind }) => node === write.node && kind === 'read');
+    const read = job.slice(0, job.indexOf(write)).findLast((step) => step.kind === 'read' && serviceOf(step) === serviceOf(write));
     const aim = { signature: (write.kind === 'lock' ? write : (read ?? write)).signature, occurrence: 0 };
     const travelMs = MINUTE_MS * Math.max(0, Math.floor((write.atUs / 1000 - APPROACH_MS) / MINUTE_MS));
     const data = [...new Set(steps.filter(({ atUs }) => Math.abs(atUs - write.atUs) < 1000 * JOB_MS).flatMap(({ writes }) => writes))];

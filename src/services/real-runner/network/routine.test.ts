@@ -77,9 +77,9 @@ it('a timer that another service has claimed is no job for which a wait has to g
 const POLL = "SELECT id FROM jobs WHERE state = 'new'";
 const NEW_JOB = "INSERT INTO jobs (state) VALUES ('new')";
 
-function send(routine: Routine, sql: string, more: Partial<ServiceStep> = {}): void {
+function send(routine: Routine, sql: string, more: Partial<ServiceStep> = {}, activityAtSending?: number): void {
   const content = { ...sqliteStep(sql, false), statement: sql, isEmpty: sql === POLL, isBackground: sql === POLL, ...more };
-  routine.note('api', { ...content, ...signaturesOf('api', content, content.isBackground) } as ServiceStep, true);
+  routine.note('api', { ...content, ...signaturesOf('api', content, content.isBackground) } as ServiceStep, true, activityAtSending);
 }
 
 function routineAfter(write: string, poll: Partial<ServiceStep> = {}): Routine {
@@ -92,6 +92,17 @@ function routineAfter(write: string, poll: Partial<ServiceStep> = {}): Routine {
   send(routine, write);
   return routine;
 }
+
+it('an empty poll that was sent before a job was stored does not end the wait for that job', () => {
+  const routine = routineAfter(NEW_JOB);
+  send(routine, POLL, { isEmpty: false });
+  const { activity } = routine;
+  send(routine, NEW_JOB);
+  send(routine, POLL, {}, activity);
+  expect([routine.isDrained([]), routine.isAnyDue([], 0)]).toEqual([false, true]);
+  send(routine, POLL);
+  expect([routine.isDrained([]), routine.isAnyDue([], 0)]).toEqual([true, false]);
+});
 
 it.each([
   [NEW_JOB, true],

@@ -142,8 +142,11 @@ export class Routine {
     return chance < LEAST_CHANCE;
   }
 
-  /** `opensWork` is false for a statement within a transaction, which requests may send as well. */
-  note(service: string, step: ServiceStep, opensWork: boolean): void {
+  /**
+   * `opensWork` is false for a statement within a transaction, which requests may send as well. `activityAtSending` is the value of
+   * `activity` when the statement was sent. A poll that was sent before the latest activity may have missed a job.
+   */
+  note(service: string, step: ServiceStep, opensWork: boolean, activityAtSending = this.activity): void {
     const { signatures, polls } = this.learnt;
     const { signature, idleSignature = signature, statement = '' } = step;
     const learnPoll = (): Poll =>
@@ -155,8 +158,9 @@ export class Routine {
       poll.hasWriters = true;
       this.due.set(poll, new Set(poll.nodes));
     }
-    const own = this.pollOf(service, statement);
-    if (own !== undefined && step.isBackground) this.#noteAnswer(own, step);
+    const [own, isOutdated] = [this.pollOf(service, statement), isRoutine && activityAtSending < this.activity];
+    if (own !== undefined && step.isBackground) this.#noteAnswer(own, step, isOutdated);
+    if (isOutdated) return;
     if (isRoutine) return void this.emptyPolls.add(signature);
     // A write to data that the idle services write too has only claimed the turn of a timer.
     const isTimer = step.kind === 'write' && [...polls.values()].some((poll) => intersects(poll.step.writes, step.writes));
@@ -173,11 +177,12 @@ export class Routine {
     if ((isEmpty || hasChangedNothing) && pauseMs > SHORTEST_POLL_PAUSE_MS) poll.periodMs = Math.min(poll.periodMs ?? pauseMs, pauseMs);
   }
 
-  #noteAnswer(poll: Poll, step: ServiceStep): void {
+  #noteAnswer(poll: Poll, step: ServiceStep, isOutdated: boolean): void {
     const pauseMs = this.#nowMs() - poll.seenMs;
     poll.isRegular ||= pauseMs > SHORTEST_POLL_PAUSE_MS && pauseMs < this.longestPauseMs && poll.nodes.has(step.node);
     poll.seenMs = this.#nowMs();
     poll.nodes.add(step.node);
+    if (isOutdated) return;
     const hasAskedBefore = this.due.get(poll)?.delete(step.node) === false;
     // A poll that returns rows may fill a cache, of which each instance has its own. But perhaps only a leader sends it.
     if (this.hasStep(step) && (step.isEmpty || hasAskedBefore || this.due.get(poll)?.size === 0)) this.due.delete(poll);

@@ -59,6 +59,8 @@ export interface Link {
   isDelayed?: boolean;
   /** The real time of its latest request. */
   askedMs: number;
+  /** The routine's `activity` at its latest request. */
+  askedActivity?: number;
   /** It has sent a blocking command, such as BRPOP. */
   waitsForWork?: boolean;
   /** Its latest request is no background work. */
@@ -274,7 +276,7 @@ export class Tap {
     if (queue !== null) await this.#hold(link, owner, queue);
     const effect = this.control.effectOnRequest({ service, node, isBackground }, link.peer, request);
     if (effect === 'hold') await this.#hold(link, owner);
-    link.askedMs = performance.now();
+    [link.askedMs, link.askedActivity] = [performance.now(), this.routine.activity];
     const failure = isFailure(effect) ? effect : request.kind === 'commit' ? this.#takeFailureOfCommit(link) : undefined;
     return { owner, isLate, sentAt: this.control.steps.length, failure };
   }
@@ -322,10 +324,10 @@ export class Tap {
     return this.control.recordCommit({ service: link.instance.service, node: step.node, isBackground: owner === null, ...owner }, content);
   }
 
-  #add({ instance }: Link, owner: Owner | null, { stack, ...content }: StepContent & StepOrigin, opensWork: boolean): ServiceStep {
-    const isBackground = owner === null;
+  #add(link: Link, owner: Owner | null, { stack, ...content }: StepContent & StepOrigin, opensWork: boolean): ServiceStep {
+    const [{ instance }, isBackground] = [link, owner === null];
     const step = this.control.record({ service: instance.service, node: instance.id, isBackground, ...owner }, content);
-    this.routine.note(instance.service, step, opensWork);
+    this.routine.note(instance.service, step, opensWork, link.askedActivity);
     if (this.isStarting) this.#startMs = this.#nowMs();
     instance.isUsed ||= !this.isStarting && !this.routine.hasStep(step);
     if (isBackground && step.writes.length > 0) instance.backgroundWrites.add(step.idleSignature ?? step.signature);
