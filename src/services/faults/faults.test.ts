@@ -87,6 +87,9 @@ function experimentsOf(fault: CallFault, outcome = outcomeOf(), more: Partial<Fa
   return attempted;
 }
 
+const periodicExperimentsOf = (steps: readonly ServiceStep[]): readonly Experiment[] =>
+  experimentsOf(periodic, outcomeOf({ steps, heldMs: 9e7 }), { addLimit: (limit) => expect(limit).toMatch(/within periodic jobs$/) });
+
 const aimsOf = (experiments: readonly Experiment[]): readonly string[] =>
   experiments.flatMap(({ schedule }) => JSON.stringify(schedule).match(/(?<="signature":")[^"]+/) ?? []);
 const trialOf = (fault: CallFault, more?: Partial<Outcome>): Trial => ({
@@ -290,13 +293,13 @@ describe('the steps to which a fault applies', () => {
       ...[stepOf('web SELECT', at(1, 1)), send('web POST /a', at(1, 1)), send('alone POST /b', at(2, 3))],
       ...[stepOf('web LOCK', { kind: 'lock', ...at(3, 2) }), stepOf('web SELECT again', at(3, 2)), send('web POST /c', at(3, 2))],
     ];
-    expect(aimsOf(experimentsOf(periodic, outcomeOf({ steps, heldMs: 9e7 })))).toEqual(['web SELECT', 'web LOCK', 'web LOCK']);
+    expect(aimsOf(periodicExperimentsOf(steps))).toEqual(['web SELECT', 'web LOCK', 'web LOCK']);
   });
 
   it('a periodic job is held at its read even if one instance reads first and another writes first', () => {
     const at = { atUs: 3.6e9, accesses: [] };
     const steps = [stepOf('web SELECT', { ...at, node: 1 }), writeOf('web POST /a', { ...at, kind: 'call', node: 2 })];
-    expect(aimsOf(experimentsOf(periodic, outcomeOf({ steps, heldMs: 9e7 })))).toEqual(['web SELECT']);
+    expect(aimsOf(periodicExperimentsOf(steps))).toEqual(['web SELECT']);
   });
 });
 

@@ -25,14 +25,14 @@ interface Interruption extends Omit<Fault, 'isIn'> {
   /** Injects the fault. `runCall` runs the call and applies `effect` to the target step. A hold lasts until `whileHeld` resolves. */
   inject(stage: Stage, runCall: (effect: StepEffect, whileHeld?: (step: ServiceStep) => Promise<void>) => Promise<void>): Promise<void>;
   /** One sentence about what happened at the step. */
-  event(trial: Trial, timing: Timing): string;
+  event(trial: Trial<RetrySchedule>, timing: Timing): string;
   /** `participle` replaces "interrupted" in the headline, and `side` replaces it in the label of the run with the fault. */
   readonly participle?: string;
   readonly side?: string;
   firstResult?(trial: Trial): string | undefined;
   readonly restartsProcess?: true;
   /** The cause of a repeated effect, if the fault has a cause of its own. */
-  causeOfRepetition?(trial: Trial): FaultCause | undefined;
+  causeOfRepetition?(trial: Trial<RetrySchedule>): FaultCause | undefined;
 }
 
 export const isWriting = ({ writes, kind, isEmpty }: ServiceStep): boolean =>

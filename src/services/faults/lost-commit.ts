@@ -1,4 +1,5 @@
 /** The connection is cut before a COMMIT or an autocommit write reaches the database, so nothing is stored. */
+import type { RetrySchedule } from '../experiments/index.ts';
 import { hasEffect, type ServiceStep } from '../steps/index.ts';
 import { hasKeys, isEmbedded } from '../stores/index.ts';
 import type { Trial } from './fault.ts';
@@ -11,7 +12,7 @@ function autocommitsAfterCalls(path: readonly ServiceStep[]): readonly ServiceSt
   return afterCalls.filter(({ peer, isInTransaction }) => !isInTransaction && !isEmbedded(peer) && !hasKeys(peer));
 }
 
-const hitsTransaction = ({ outcome }: Trial): boolean => outcome.hit?.step.isInTransaction === true;
+const hitsTransaction = ({ experiment }: Trial<RetrySchedule>): boolean => experiment.schedule.aim.isBefore !== true;
 
 export const lostCommit = interruption({
   name: 'lost-commit',
