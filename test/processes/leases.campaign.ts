@@ -6,9 +6,10 @@ import { BANK, cannotSkip, searchWithSkipping, verdictOf } from './skipped-servi
 const JOBS = `${STOCK} CREATE TABLE jobs (id serial PRIMARY KEY, is_done boolean DEFAULT false, until timestamptz, attempts int DEFAULT 0);
 CREATE TABLE pages (job int); CREATE TABLE leader (name text, until timestamptz); INSERT INTO leader VALUES ('', now());`;
 const ENQUEUE = service("await sql('INSERT INTO jobs DEFAULT VALUES');") + BANK;
-const worker = (lease: string, work: string, pollMs = 10_000) => `${ENQUEUE} (async () => { for (;; await sleep(${pollMs})) {
-  const [job] = await sql("UPDATE jobs SET until = now() + '${lease}', attempts = attempts + 1 WHERE NOT is_done AND (until > now()) IS NOT TRUE RETURNING *");
-  if (job) { ${work} } } })();`;
+const NEXT_JOB = 'SELECT id FROM jobs WHERE NOT is_done AND (until > now()) IS NOT TRUE ORDER BY id LIMIT 1 FOR UPDATE SKIP LOCKED';
+const worker = (lease: string, work: string, pollMs = 10_000) => `${ENQUEUE} (async () => { for (;;) {
+  const [job] = await sql("UPDATE jobs SET until = now() + '${lease}', attempts = attempts + 1 WHERE id = (${NEXT_JOB}) RETURNING *");
+  if (job) { ${work} } else await sleep(${pollMs}); } })();`;
 const FINISH = "await sql('UPDATE jobs SET is_done = true WHERE id = $1', [job.id]); await sql('INSERT INTO pages VALUES ($1)', [job.id]);";
 const FENCED = `const won = await sql('UPDATE jobs SET is_done = true WHERE id = $1 AND attempts = $2 RETURNING id', [job.id, job.attempts]);
   if (won.length > 0) await sql('INSERT INTO pages VALUES ($1)', [job.id]);`;
