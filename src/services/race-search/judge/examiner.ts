@@ -52,7 +52,7 @@ export function* verdictOf(knowledge: Knowledge, trial: Trial, needsFreshRuns = 
 
 /** With skipped time on real processes, the service also gets this long to repair damage. Outlasts a 15 min lease or cleanup job. */
 export const SLOWEST_SWEEP_MS = 970_000;
-/** Replaces `SLOWEST_SWEEP_MS` for an interrupted job, because queues such as Celery's redeliver a job after an hour. */
+/** An interrupted job also gets this long, because queues such as Celery's redeliver a job after an hour. */
 export const SLOWEST_REDELIVERY_MS = 4_500_000;
 
 const NEEDS_USED_PROCESSES =
