@@ -3,13 +3,15 @@
 #define MS 1000000LL
 #define SECOND (1000 * MS)
 #define NEVER INT64_MAX
+#define SERVER_DEPTH (1 << 20)
 
 struct wait_call;
 
 static struct thread {
   pid_t id, process;
   int stat_file;
-  int in_server;
+  int depth;          /* The number of traced ancestors of its process. In a server, plus SERVER_DEPTH. */
+  int has_io_uring;   /* It has set up a ring, whose timeouts the supervisor cannot see. */
   int is_jvm_thread;  /* A JVM housekeeping thread. Its short waits may end late, like those of a server. */
   int is_stopped;     /* by a signal such as SIGSTOP */
   int is_interrupted; /* by the supervisor, which has yet to see its stop */
@@ -29,6 +31,8 @@ static int thread_count;
 
 #define EACH_THREAD(t) for (struct thread *t = threads; t < threads + thread_count; t++)
 #define EACH_PROCESS(t) EACH_THREAD(t) if (t->id == t->process)
+
+static int in_server(const struct thread *t) { return t->depth >= SERVER_DEPTH; }
 
 /* Why time cannot be skipped. Empty if it can. */
 static char obstacle[160];
@@ -53,11 +57,18 @@ static int number_after(const char *text, const char *label) {
   return found ? atoi(found + strlen(label)) : 0;
 }
 
+enum { UNKNOWN_CALL = -2 };
+
+/* Returns the system call in which the thread is blocked. The kernel does not tell that for a running thread. */
+static int current_call(const struct thread *t) {
+  char text[32];
+  return read_proc(t->id, "syscall", text, sizeof text) <= 0 || text[0] == 'r' ? UNKNOWN_CALL : atoi(text);
+}
+
 /* Whether the thread may be in that system call. Interrupting another call could cut a write short. */
 static int may_be_in_call(const struct thread *t, int number) {
-  char text[32];
-  if (read_proc(t->id, "syscall", text, sizeof text) <= 0) return 1;
-  return text[0] == 'r' || atoi(text) == number || atoi(text) == SYS_restart_syscall;
+  int call = current_call(t);
+  return call == UNKNOWN_CALL || call == number || call == SYS_restart_syscall;
 }
 
 static void note_obstacle(const struct thread *t, const char *problem) {
@@ -98,7 +109,8 @@ static struct thread *add_thread(pid_t id) {
   struct thread *origin = find_thread(process == id ? number_after(status, "\nPPid:") : process);
   if (origin && process == id) origin->has_children = 1;
   struct thread *t = &threads[thread_count++];
-  *t = (struct thread){.id = id, .process = process, .in_server = origin && origin->in_server, .deadline = NEVER, .alarm = NEVER};
+  *t = (struct thread){
+      .id = id, .process = process, .depth = origin ? origin->depth + (process == id) : 0, .deadline = NEVER, .alarm = NEVER};
   t->reads_with_timeout = origin && origin->reads_with_timeout;
   t->stat_file = open_proc(id, "stat", O_RDONLY);
   t->memory_file = -1;

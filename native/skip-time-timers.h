@@ -90,6 +90,15 @@ static void move_timer_files(void) {
   }
 }
 
+/* From now on, the process's threads stop at each system call. A thread of a pool has to stop once for that to take effect. */
+static void note_socket_timeout(const struct thread *t) {
+  EACH_THREAD(other) {
+    if (other->process != t->process || other->reads_with_timeout) continue;
+    other->reads_with_timeout = 1;
+    if (other != t && may_be_in_call(other, SYS_futex)) ptrace(PTRACE_INTERRUPT, other->id, 0, 0);
+  }
+}
+
 /* Handles a seccomp stop for a system call that is not in `WAITS`. */
 static void note_timer(struct thread *t, struct user_regs_struct *r) {
   long call = r->orig_rax;
@@ -97,10 +106,10 @@ static void note_timer(struct thread *t, struct user_regs_struct *r) {
   struct thread *process = find_thread(t->process);
   if (call == SYS_alarm || call == SYS_setitimer || call == SYS_getitimer) emulate_alarm(t, r);
   else if (call == SYS_timerfd_settime) note_timer_file(t, r);
-  else if (t->in_server || !process) return;
-  else if (call == SYS_setsockopt && r->rsi == SOL_SOCKET) {
-    EACH_THREAD(other) other->reads_with_timeout |= other->process == t->process;
-  } else if (call == SYS_io_uring_enter) process->unsupported_wait = "waits with io_uring";
+  else if (in_server(t) || !process) return;
+  else if (call == SYS_setsockopt && r->rsi == SOL_SOCKET) note_socket_timeout(t);
+  else if (call == SYS_io_uring_setup) t->has_io_uring = 1;
+  else if (call == SYS_io_uring_enter) process->unsupported_wait = "waits with io_uring";
   else if (call == SYS_futex_waitv) process->unsupported_wait = "waits with futex_waitv";
   // Ruby sets short POSIX timers to deliver its signals.
   else if (call == SYS_timer_settime && read_memory(t, r->rdx, &wanted, sizeof wanted) && wanted.it_value.tv_sec > 0)

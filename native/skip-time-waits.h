@@ -20,8 +20,11 @@ static const struct wait_call {
     {SYS_semtimedop, 3, TIMESPEC, -EAGAIN},
     {SYS_rt_sigtimedwait, 2, TIMESPEC, -EAGAIN},
     {SYS_read, 0, SOCKET_OPTION, -EAGAIN},
+    {SYS_readv, 0, SOCKET_OPTION, -EAGAIN},
     {SYS_recvfrom, 0, SOCKET_OPTION, -EAGAIN},
     {SYS_recvmsg, 0, SOCKET_OPTION, -EAGAIN},
+    {SYS_recvmmsg, 0, SOCKET_OPTION, -EAGAIN},
+    {SYS_accept, 0, SOCKET_OPTION, -EAGAIN},
     {SYS_accept4, 0, SOCKET_OPTION, -EAGAIN},
 };
 #define EACH_WAIT(w) for (const struct wait_call *w = WAITS; w < WAITS + sizeof WAITS / sizeof *WAITS; w++)
@@ -126,23 +129,22 @@ static struct sock_filter *add_rule(struct sock_filter *at, int number, int inde
 
 /* Makes this process and its descendants stop before each wait with a timeout, and whenever they set a timer. */
 static int install_filter(void) {
-  static const int TIMER_CALLS[] = {SYS_alarm, SYS_setitimer, SYS_getitimer, SYS_timerfd_settime, SYS_timer_settime};
-  struct sock_filter code[200] =
-      {
-          LOAD(arch),
-          JUMP(BPF_JEQ, AUDIT_ARCH_X86_64, 1, 0),
-          RETURN(SECCOMP_RET_ALLOW),
-          LOAD(nr),
-          // Of the futex operations, only FUTEX_WAIT and FUTEX_WAIT_BITSET are traced. Others use the timeout argument differently.
-          JUMP(BPF_JEQ, SYS_futex, 0, 6),
-          LOAD(args[1]),
-          BPF_STMT(BPF_ALU | BPF_AND | BPF_K, 127),
-          JUMP(BPF_JEQ, FUTEX_WAIT, 2, 0),
-          JUMP(BPF_JEQ, FUTEX_WAIT_BITSET, 1, 0),
-          RETURN(SECCOMP_RET_ALLOW),
-          LOAD(nr),
-      },
-                     *at = code + 11;
+  static const int TIMER_CALLS[] = {SYS_alarm, SYS_setitimer, SYS_getitimer, SYS_timerfd_settime, SYS_timer_settime, SYS_io_uring_setup};
+  struct sock_filter code[200] = {
+      LOAD(arch),
+      JUMP(BPF_JEQ, AUDIT_ARCH_X86_64, 1, 0),
+      RETURN(SECCOMP_RET_ALLOW),
+      LOAD(nr),
+      // Of the futex operations, only FUTEX_WAIT and FUTEX_WAIT_BITSET are traced. Others use the timeout argument differently.
+      JUMP(BPF_JEQ, SYS_futex, 0, 6),
+      LOAD(args[1]),
+      BPF_STMT(BPF_ALU | BPF_AND | BPF_K, 127),
+      JUMP(BPF_JEQ, FUTEX_WAIT, 2, 0),
+      JUMP(BPF_JEQ, FUTEX_WAIT_BITSET, 1, 0),
+      RETURN(SECCOMP_RET_ALLOW),
+      LOAD(nr),
+  };
+  struct sock_filter *at = code + 11;
   EACH_WAIT(w) {
     if (w->unit == SOCKET_OPTION) continue;
     if (w->unit == MILLISECONDS) {

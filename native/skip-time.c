@@ -9,10 +9,12 @@
  * 2. A seccomp filter stops a thread before a wait with a timeout, and the supervisor notes the deadline (-waits.h, -timers.h).
  * 3. The command "step MOST_MS GRAIN_MS" moves the clock to the next deadline, but only if no thread has run since the previous answer.
  *    So the caller has seen everything that the threads have sent. Waits shorter than GRAIN_MS may end up to GRAIN_MS late.
- * 4. The command "back" sets the date back to the real date. The monotonic clocks keep their lead.
- * 5. Each change of the clock is announced as "lead MONOTONIC_MS DATE_MS", before any thread sees it.
- * 6. Each command is answered with "done OBSTACLE", where OBSTACLE says why time cannot be skipped and is normally empty.
- *    The answer to "step" waits until the threads sleep again, for at most 50 ms.
+ * 4. A long step may pass a timeout together with the event that it guards. So the step wakes only the servers, and prints "asleep".
+ *    The caller forwards the servers' answers, and sends "wake". The services then wake, child processes before their parents.
+ * 5. The command "back" sets the date back to the real date. The monotonic clocks keep their lead.
+ * 6. Each change of the clock is announced as "lead MONOTONIC_MS DATE_MS", before any thread sees it.
+ * 7. Each command is answered with "done OBSTACLE", where OBSTACLE says why time cannot be skipped and is normally empty.
+ *    The answer to "step" or "wake" waits until the threads sleep again, for at most 50 ms.
  *
  * When its input closes, the supervisor serves the processes until they have ended. If the supervisor dies, the kernel kills them.
  */
@@ -63,14 +65,15 @@
 
 #define JOIN_SIGNAL SIGRTMIN
 #define HOUSEKEEPING_GRAIN SECOND
+#define SHORTEST_LONG_STEP (2 * SECOND)
 #define LONGEST_IDLE_WAIT (50 * MS)
 #define LONGEST_SHUTDOWN (30 * SECOND)
 /* Once the date is this far ahead, a service's parent processes stop at each system call, so that file timestamps can be shifted. */
 #define LEAST_FILE_LEAD (2 * SECOND)
 
 static int signals;
-/* While true, the supervisor does not end the waits of processes that have children. */
-static int defers_parents;
+/* The supervisor does not yet end the waits of threads with a smaller `depth`. */
+static int least_waking_depth;
 
 static struct thread *find_or_add_thread(pid_t id) {
   struct thread *t = find_thread(id);
@@ -101,7 +104,7 @@ static void handle_stop(pid_t id, int status) {
   struct user_regs_struct registers;
   t->is_stopped = event == PTRACE_EVENT_STOP && signal != SIGTRAP;
   if (event == PTRACE_EVENT_EXEC) {
-    t->reads_with_timeout = 0;
+    t->reads_with_timeout = t->has_io_uring = 0;
     t->unsupported_wait = NULL;
     install_clock(t, 1);
   } else if (ptrace(PTRACE_GETREGS, id, 0, &registers) == 0) {
@@ -112,7 +115,7 @@ static void handle_stop(pid_t id, int status) {
     else if (event == PTRACE_EVENT_STOP) end_wait(t, &registers);
     else if (event == 0) resume_wait(t, &registers);
   }
-  int sees_all_calls = t->reads_with_timeout || t->is_interrupted || (!t->in_server && t->has_children && lead.date >= LEAST_FILE_LEAD);
+  int sees_all_calls = t->reads_with_timeout || t->is_interrupted || (!in_server(t) && t->has_children && lead.date >= LEAST_FILE_LEAD);
   ptrace(t->is_stopped ? PTRACE_LISTEN : sees_all_calls ? PTRACE_SYSCALL : PTRACE_CONT, id, 0, event || is_system_call ? 0 : signal);
 }
 
@@ -120,13 +123,8 @@ static void attach_process(pid_t id, int is_server) {
   long options = PTRACE_O_TRACESECCOMP | PTRACE_O_TRACEEXEC | PTRACE_O_TRACECLONE | PTRACE_O_TRACEFORK | PTRACE_O_TRACEVFORK |
                  PTRACE_O_TRACESYSGOOD | PTRACE_O_EXITKILL;
   int error = ptrace(PTRACE_SEIZE, id, 0, options) == 0 ? 0 : errno;
-  if (error == 0) add_thread(id)->in_server = is_server;
+  if (error == 0) add_thread(id)->depth = is_server ? SERVER_DEPTH : 0;
   sigqueue(id, JOIN_SIGNAL, (union sigval){.sival_int = error});
-}
-
-static int is_deferred(const struct thread *t) {
-  const struct thread *process = defers_parents ? find_thread(t->process) : NULL;
-  return process && process->has_children;
 }
 
 /* Ends the waits and alarms that are due. Returns the time until the next deadline that the kernel would miss, at most `limit`. */
@@ -135,7 +133,7 @@ static int64_t end_due_waits(int64_t limit) {
   EACH_THREAD(t) {
     if (t->alarm <= time) fire_alarm(t);
     if (t->alarm - time < limit) limit = t->alarm - time;
-    if (!t->is_late || t->deadline - time >= limit || is_deferred(t)) continue;
+    if (!t->is_late || t->deadline - time >= limit || t->depth < least_waking_depth) continue;
     if (t->deadline > time) limit = t->deadline - time;
     else {
       t->deadline = NEVER;
@@ -182,7 +180,7 @@ static int64_t find_next_deadline(int64_t most, int64_t grain) {
   read_timer_files();
   EACH_TIMER_FILE(f) next = earlier_end(next, f->deadline, f->deadline - time, grain, time);
   EACH_THREAD(t) {
-    int64_t own_grain = (t->in_server || t->is_jvm_thread) && grain < HOUSEKEEPING_GRAIN ? HOUSEKEEPING_GRAIN : grain;
+    int64_t own_grain = (in_server(t) || t->is_jvm_thread) && grain < HOUSEKEEPING_GRAIN ? HOUSEKEEPING_GRAIN : grain;
     next = earlier_end(next, t->deadline, t->length, own_grain, time);
     next = earlier_end(next, t->alarm, t->alarm_length, own_grain, time);
   }
@@ -196,11 +194,20 @@ static void step(int64_t most, int64_t grain) {
   if (distance <= 0) return;
   move_clock(distance);
   move_timer_files();
-  if (distance < 2 * SECOND) return;
-  // A master process would otherwise kill the workers that have not yet sent their heartbeat.
-  defers_parents = 1;
-  wait_until_idle();
-  defers_parents = 0;
+  if (distance < SHORTEST_LONG_STEP) return;
+  least_waking_depth = SERVER_DEPTH;
+  dprintf(1, "asleep\n");
+}
+
+/* Children wake first, because a master process would otherwise kill the workers that have not yet sent their heartbeat. */
+static void wake_services(void) {
+  while (least_waking_depth > 0) {
+    wait_until_idle();
+    int next = 0;
+    int64_t time = now();
+    EACH_THREAD(t) if (t->deadline <= time && t->depth < least_waking_depth && t->depth > next) next = t->depth;
+    least_waking_depth = next;
+  }
 }
 
 /* Returns false at the end of the input. The caller sends one command at a time. */
@@ -211,7 +218,12 @@ static int handle_command(void) {
   if (read(0, line, sizeof line - 1) <= 0) return 0;
   if (sscanf(line, "step %lf %lf", &most_ms, &grain_ms) == 2) {
     EACH_PROCESS(t) if (t->unsupported_wait) note_obstacle(t, t->unsupported_wait);
+    EACH_THREAD(t)
+    if (t->has_io_uring && current_call(t) == SYS_io_uring_enter && cpu_time_if_idle() >= 0) note_obstacle(t, "waits with io_uring");
     if (!obstacle[0] && cpu_at_answer >= 0 && cpu_time_if_idle() == cpu_at_answer) step(most_ms * MS, grain_ms * MS);
+    cpu_at_answer = wait_until_idle();
+  } else if (strcmp(line, "wake\n") == 0) {
+    wake_services();
     cpu_at_answer = wait_until_idle();
   } else set_date_back();
   dprintf(1, "done %s\n", obstacle);
@@ -231,6 +243,7 @@ static int supervise(void) {
   signal(SIGPIPE, SIG_IGN);
   signals = signalfd(-1, &set, SFD_NONBLOCK);
   while (serve(0, 60 * SECOND) != INPUT || handle_command()) continue;
+  least_waking_depth = 0;
   for (int64_t end = now() + LONGEST_SHUTDOWN; thread_count > 0 && now() < end;) serve(-1, SECOND);
   return 0;
 }

@@ -31,6 +31,15 @@ describe.skipIf(cannotSkip)('a step that fails', { timeout: 240_000 }, () => {
     expect(verdictOf(await searchFor('serialization-failure', server))).toEqual(expected);
   });
 
+  it('a COMMIT that is sent with a Flush and fails has ended its transaction, so a retry needs no ROLLBACK', async () => {
+    // With `rows`, the driver sends Execute and Flush, as pg8000 does. After an error, the driver leaves the Sync to its user.
+    const server = service(`const client = await pool.connect();
+      for (let tries = 0; tries < 2; tries++) try { await client.query('BEGIN ISOLATION LEVEL SERIALIZABLE'); ${WRITE + CHARGE}
+        await client.query({ text: 'COMMIT', rows: 1 }); break; } catch { client.connection.sync(); }
+      client.release(true);`);
+    expect(verdictOf(await searchFor('serialization-failure', server))).toEqual(REPEATED);
+  });
+
   it('a transaction at READ COMMITTED gets no serialization failure, but may lose its connection', async () => {
     const server = inPostgres('READ COMMITTED', CHARGE + WRITE);
     expect((await searchFor('serialization-failure', server)).findings).toEqual([]);

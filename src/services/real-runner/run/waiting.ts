@@ -10,6 +10,7 @@ import { LONGEST_POLL_PAUSE_MS } from '../network/routine.ts';
 import type { Link } from '../network/tap.ts';
 import type { DatabaseName } from '../program.ts';
 import { type Coarseness, Pace } from '../time/pace.ts';
+import { receivePendingData } from '../time/skipped-clock.ts';
 import type { Deployment } from './deployment.ts';
 
 /** Without the fence the threads cannot be seen, so only a longer silence shows rest. */
@@ -96,8 +97,7 @@ export class Waiting {
       (isEmbedded(peer) || servers.has(peer as DatabaseName)) && !isDelayed && performance.now() - askedMs > SHORTEST_SLEEPING_STATEMENT_MS;
     if (tap.incompleteCallCount > 0 || !tap.awaitingLinks.every(sleepsInStore)) await this.#tick(1);
     else await clock.step(mostMs, grainMs).finally(() => this.#signal.throwIfAborted());
-    // Let the event loop receive what the services sent: one turn accepts a connection, and the next turn reads from it.
-    for (let turns = 3; turns > 0; turns--) await nextTurn();
+    await receivePendingData();
     return clock.nowMs - nowMs;
   }
 

@@ -23,6 +23,10 @@ const WAITS = {
     'timerfd_settime(timer, 0, &(struct itimerspec){{S / 2}, {S / 2}}, 0); read(timer, &count, 8); read(timer, &count, 8)',
   SO_RCVTIMEO:
     'setsockopt(pair[0], SOL_SOCKET, SO_RCVTIMEO, &limit, sizeof limit); if (read(pair[0], &count, 1) >= 0 || errno != EAGAIN) return 1',
+  'readv with SO_RCVTIMEO':
+    'setsockopt(pair[0], SOL_SOCKET, SO_RCVTIMEO, &limit, sizeof limit); if (readv(pair[0], &(struct iovec){&count, 1}, 1) >= 0) return 1',
+  'a thread that was parked before SO_RCVTIMEO was set':
+    'pthread_t id; sem_init(&work, 0, 0); pthread_create(&id, 0, read_later, pair); usleep(50000); setsockopt(pair[0], SOL_SOCKET, SO_RCVTIMEO, &limit, sizeof limit); sem_post(&work); pthread_join(id, 0)',
   'a select that an ignored signal interrupts': 'if (fork() == 0) _exit(sleep(S / 2)); select(0, 0, 0, 0, &limit)',
   'a sleep that resumes after a signal handler': 'alarm(S / 2); while (nanosleep(&span, &span) != 0);',
   'a child process': 'if (fork() == 0) _exit(sleep(S)); wait(0)',
@@ -31,14 +35,20 @@ const WAITS = {
   'a POSIX timer': 'timer_t id; timer_create(CLOCK_MONOTONIC, 0, &id); timer_settime(id, 0, &(struct itimerspec){{0}, span}, 0); pause()',
 };
 const HEADERS =
-  'errno poll semaphore signal stdio stdlib time unistd sys/epoll sys/select sys/socket sys/stat sys/time sys/timerfd sys/wait';
+  'errno poll pthread semaphore signal stdio stdlib time unistd sys/epoll sys/select sys/socket sys/stat sys/syscall sys/time sys/timerfd sys/uio sys/wait';
 const SOURCE = `${HEADERS.replace(/(\S+) ?/g, '#include <$1.h>\n')}
 #define S ${WAIT_S}
 static void ignore(int signal) {}
+static sem_t work;
+static void *read_later(void *pair) { char byte; sem_wait(&work); read(*(int *)pair, &byte, 1); return 0; }
 int main(int argc, char **argv) {
   struct timespec span = {S}, date, end; struct timeval limit = {S}; long count;
   int pair[2], timer = timerfd_create(CLOCK_REALTIME, 0);
   socketpair(AF_UNIX, SOCK_STREAM, 0, pair); signal(SIGALRM, ignore); clock_gettime(CLOCK_REALTIME, &date); date.tv_sec += S;
+  if (argv[1][0] == 'i') {
+    int ring = syscall(SYS_io_uring_setup, 1, (char[256]){0});
+    return ring < 0 ? printf("unavailable") : syscall(SYS_io_uring_enter, ring, 0, 1, 1 /* GETEVENTS */, 0, 0);
+  }
   switch (atoi(argv[1])) { ${Object.values(WAITS)
     .map((code, i) => `case ${i}: { ${code}; break; }`)
     .join('\n')} }
@@ -58,15 +68,15 @@ async function openClock() {
     return child;
   };
   /** Skips time until the command has ended, and returns what it has printed. */
-  async function run(...command: string[]) {
+  async function runWithGrain(grainMs: number, ...command: string[]) {
     const child = start(...command);
     let [printed, isClosed] = ['', false];
     child.stdout.on('data', (data) => (printed += data));
     child.on('close', () => (isClosed = true));
-    while (!isClosed && clock.obstacle === null) await clock.step(100_000, 0);
+    while (!isClosed && clock.obstacle === null) await clock.step(Math.max(100_000, grainMs), grainMs);
     return printed;
   }
-  return { clock, errors, start, run };
+  return { clock, errors, start, runWithGrain, run: (...command: string[]) => runWithGrain(0, ...command) };
 }
 
 describe.skipIf((await whyNoSkipping()) !== null)('the skipped clock (needs Linux on x86-64, and ptrace)', () => {
@@ -96,6 +106,20 @@ describe.skipIf((await whyNoSkipping()) !== null)('the skipped clock (needs Linu
     const { run } = await openClock();
     const script = '(sleep 3001; echo b) & (for i in 1 2 3; do sleep 1000; done; echo a; sleep 600; echo c) & wait';
     expect(await run('sh', '-c', script)).toBe('a\nb\nc\n');
+  });
+
+  it('wakes children before their parents if one step passes all their deadlines', async () => {
+    const { runWithGrain } = await openClock();
+    // `read` waits within the shell itself, on a pipe that stays open.
+    const script = 'exec 3<&0; ( (read -t 300 <&3; echo a) & read -t 200 <&3; echo b; wait) & read -t 100; echo c; wait';
+    expect(await runWithGrain(400_000, 'bash', '-c', script)).toBe('a\nb\nc\n');
+  });
+
+  it('reports a thread that sleeps in io_uring', async ({ skip }) => {
+    const { run, clock } = await openClock();
+    const printed = await run(program, 'io_uring');
+    if (printed === 'unavailable') skip('this system forbids io_uring');
+    expect(clock.obstacle).toBe('the process waits waits with io_uring');
   });
 
   it('still advances if a wait timed out in real time before the first step', async () => {

@@ -19,6 +19,11 @@ async function waitForError(child: ChildProcessWithoutNullStreams): Promise<stri
   return code === 0 ? null : text.trim().replace(/^skip-time: /, '') || `the clock supervisor exited with ${code ?? signal}`;
 }
 
+/** Lets the event loop receive what the traced processes sent: one turn accepts a connection, and the next turn reads from it. */
+export async function receivePendingData(): Promise<void> {
+  for (let turns = 3; turns > 0; turns--) await nextTurn();
+}
+
 export class SkippedClock {
   /** Why time cannot be skipped, as a clause. Null if it can. */
   obstacle: string | null = 'time skipping was not requested';
@@ -29,6 +34,8 @@ export class SkippedClock {
   onStep = (_ms: number): void => undefined;
   #supervisor: { readonly child: ChildProcessWithoutNullStreams; readonly ended: Promise<unknown> } | null = null;
   #onDone = (): void => undefined;
+  /** The latest step has woken only the servers. */
+  #areServicesAsleep = false;
   #latestCommand = Promise.resolve();
 
   /** The services' monotonic time. It differs between sessions only by their `leadMs`. */
@@ -94,6 +101,10 @@ export class SkippedClock {
       this.onStep(stepMs);
       return;
     }
+    if (kind === 'asleep') {
+      this.#areServicesAsleep = true;
+      return;
+    }
     if (words.length > 0) this.obstacle ??= words.join(' ');
     this.#onDone();
   }
@@ -115,8 +126,12 @@ export class SkippedClock {
    * Moves to the next deadline, by at most `mostMs`, unless a thread has run since the previous step. Waits shorter than `grainMs` may
    * end up to `grainMs` late. Resolves when the threads sleep again, or after a moment.
    */
-  step(mostMs: number, grainMs: number): Promise<void> {
-    return this.#send(`step ${mostMs.toFixed(3)} ${grainMs.toFixed(3)}`);
+  async step(mostMs: number, grainMs: number): Promise<void> {
+    await this.#send(`step ${mostMs.toFixed(3)} ${grainMs.toFixed(3)}`);
+    if (!this.#areServicesAsleep) return;
+    this.#areServicesAsleep = false;
+    await receivePendingData();
+    await this.#send('wake');
   }
 
   /** Resets the services' date to the real date. The monotonic clock stays ahead. */

@@ -8,8 +8,11 @@ const isReady = (message: Buffer): boolean => typeOf(message) === 'Z';
 
 export const failPostgresTransaction: FailTransaction = async (request, isCommit, { exchange }) => {
   // After a Flush, the server sends only the error. ReadyForQuery follows when the client sends its own Sync.
-  if (typeOf(request.at(-1) as Buffer) === 'H')
-    return (await exchange([...encodeStatement(RAISE), request.at(-1) as Buffer], (message) => typeOf(message) === 'E')).slice(-1);
+  const last = request.at(-1) as Buffer;
+  if (typeOf(last) === 'H') {
+    const statements = (isCommit ? ['ROLLBACK', RAISE] : [RAISE]).flatMap((text) => encodeStatement(text));
+    return (await exchange([...statements, last], (message) => typeOf(message) === 'E')).slice(-1);
+  }
   const answer = await exchange([query(RAISE)], isReady);
   return isCommit ? answer.with(-1, (await exchange([query('ROLLBACK')], isReady)).at(-1) as Buffer) : answer;
 };
