@@ -115,9 +115,22 @@ describe.skipIf(cannotSkip)('with skipped time', { timeout: 400_000 }, () => {
     const server = `${ENQUEUE} (async () => { const [{ n }] = await sql("SELECT nextval('starts')::int AS n");
       for (;;) { await sleep(10_000 - ((Date.now() + 5000 * n) % 10_000));
         if ((await sql('SELECT id FROM jobs WHERE due <= now()')).length > 0) { await bank('bills'); await sql('DELETE FROM jobs'); } } })();`;
-    const { findings, notTested } = await searchWithSkipping(filesOf(server, schema), {}, { only: 'periodic' });
+    const { findings } = await searchWithSkipping(filesOf(server, schema), {}, { only: 'periodic' });
     expect(findings.map(({ name }) => name.replace(/:[^:]+:/, ':'))).toEqual(['periodic:bank.example']);
-    expect(notTested).toContain('stalls and failing steps within periodic jobs');
+  });
+
+  it('a blocking Redis command is answered before the timeout of its socket, even in long clock steps', async () => {
+    const popper = `import os, socket, urllib.parse
+url = urllib.parse.urlparse(os.environ['REDIS_URL'])
+redis = socket.create_connection((url.hostname, url.port), timeout=5)
+while True:
+    redis.sendall(b'*3\\r\\n$5\\r\\nBRPOP\\r\\n$4\\r\\njobs\\r\\n$1\\r\\n2\\r\\n')
+    redis.recv(100)`;
+    const services = { web: { command: 'node server.cjs' }, jobs: { command: 'python3 popper.py', port: null } };
+    const files = { ...filesOf(ENQUEUE), 'popper.py': popper };
+    const definition = { entry: undefined, services, databases: ['postgres', 'redis'] };
+    const { findings, notTested } = await searchWithSkipping(files, definition, { only: 'periodic' });
+    expect([findings.map(({ name }) => name), notTested.filter((line) => /periodic/.test(line))]).toEqual([[], []]);
   });
 
   it('without skipping, the search says once what it leaves out', async () => {

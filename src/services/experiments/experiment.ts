@@ -130,6 +130,10 @@ export interface PeriodicSchedule {
   readonly isPolled?: true;
   /** Only the first instance of each service runs. */
   readonly hasOneInstance?: true;
+  /** The fault that hits the target step. */
+  readonly fault?: RetrySchedule['fault'];
+  /** Replaces `aim` in an undisturbed run: the services are observed for this long after `travelMs`. */
+  readonly watchMs?: number;
 }
 
 export type Schedule = SerialSchedule | OverlapSchedule | TogetherSchedule | RetrySchedule | RedeliverySchedule | PeriodicSchedule;

@@ -27,7 +27,8 @@ export type FaultCause =
   | 'retry after timeout'
   | 'retry after failure'
   | 'retried transaction'
-  | 'job on each instance';
+  | 'job on each instance'
+  | 'overlapping runs';
 
 export type FaultPlaceKind = 'stall' | 'failure' | 'periodic';
 

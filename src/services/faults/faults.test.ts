@@ -88,7 +88,7 @@ function experimentsOf(fault: CallFault, outcome = outcomeOf(), more: Partial<Fa
 }
 
 const periodicExperimentsOf = (steps: readonly ServiceStep[]): readonly Experiment[] =>
-  experimentsOf(periodic, outcomeOf({ steps, heldMs: 9e7 }), { addLimit: (limit) => expect(limit).toMatch(/within periodic jobs$/) });
+  experimentsOf(periodic, outcomeOf({ steps, heldMs: 9e7 }));
 
 const aimsOf = (experiments: readonly Experiment[]): readonly string[] =>
   experiments.flatMap(({ schedule }) => JSON.stringify(schedule).match(/(?<="signature":")[^"]+/) ?? []);
@@ -196,7 +196,14 @@ describe('the table', () => {
   });
 
   it('returns the faults that a definition enables and the runner supports', () => {
-    expect(faultsAskedBy(['pause', 'restart', 'calendar'])).toEqual(['kill', 'stall', 'timeout', 'stalled-overlap', 'periodic']);
+    expect(faultsAskedBy(['pause', 'restart', 'calendar'])).toEqual([
+      'kill',
+      'stall',
+      'timeout',
+      'stalled-overlap',
+      'periodic',
+      'periodic-stall',
+    ]);
     expect(faultsAskedBy(allProgramFaults, REAL_TIME_ABILITIES)).toEqual([
       'kill',
       'reset',

@@ -4,6 +4,7 @@ import {
   Group,
   type OperationCall,
   type Outcome,
+  type PeriodicSchedule,
   type RetrySchedule,
   SKIPPED_TIME_ABILITIES,
   type Stage,
@@ -15,7 +16,10 @@ import { hasEffect, type ServiceStep } from '../steps/index.ts';
 import { hasKeys, isEmbedded } from '../stores/index.ts';
 import type { CallFault, Fault, FaultCause, FaultSearch, Trial } from './fault.ts';
 
-interface Interruption extends Omit<Fault, 'isIn'> {
+/** The fault has hit a call or a periodic job. */
+export type InterruptedTrial = Trial<RetrySchedule | PeriodicSchedule>;
+
+export interface Interruption extends Omit<Fault, 'isIn'> {
   readonly name: RetrySchedule['fault'];
   /**
    * The steps of `path` to which the fault applies, with `isBefore` if the request is hit, not the answer. `alone` is the run without the
@@ -25,14 +29,14 @@ interface Interruption extends Omit<Fault, 'isIn'> {
   /** Injects the fault. `runCall` runs the call and applies `effect` to the target step. A hold lasts until `whileHeld` resolves. */
   inject(stage: Stage, runCall: (effect: StepEffect, whileHeld?: (step: ServiceStep) => Promise<void>) => Promise<void>): Promise<void>;
   /** One sentence about what happened at the step. */
-  event(trial: Trial<RetrySchedule>, timing: Timing): string;
+  event(trial: InterruptedTrial, timing: Timing): string;
   /** `participle` replaces "interrupted" in the headline, and `side` replaces it in the label of the run with the fault. */
   readonly participle?: string;
   readonly side?: string;
   firstResult?(trial: Trial): string | undefined;
   readonly restartsProcess?: true;
   /** The cause of a repeated effect, if the fault has a cause of its own. */
-  causeOfRepetition?(trial: Trial<RetrySchedule>): FaultCause | undefined;
+  causeOfRepetition?(trial: InterruptedTrial): FaultCause | undefined;
 }
 
 export const isWriting = ({ writes, kind, isEmpty }: ServiceStep): boolean =>
@@ -71,7 +75,7 @@ function withFullText(hit: NonNullable<Outcome['hit']>, steps: readonly ServiceS
   return { ...hit, step: { ...hit.step, text } };
 }
 
-export const interruption = (fault: Interruption): CallFault<RetrySchedule> => ({
+export const interruption = (fault: Interruption): CallFault<RetrySchedule> & Interruption => ({
   ...fault,
   effect: 'interrupts',
   findingKind: 'retry',

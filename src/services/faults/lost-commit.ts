@@ -1,9 +1,7 @@
 /** The connection is cut before a COMMIT or an autocommit write reaches the database, so nothing is stored. */
-import type { RetrySchedule } from '../experiments/index.ts';
 import { hasEffect, type ServiceStep } from '../steps/index.ts';
 import { hasKeys, isEmbedded } from '../stores/index.ts';
-import type { Trial } from './fault.ts';
-import { afterStep, interruption, transactionsIn, withRetry } from './interruption.ts';
+import { afterStep, type InterruptedTrial, interruption, transactionsIn, withRetry } from './interruption.ts';
 
 /** Returns the autocommit writes that directly follow an outside call. Retrying the call with the write would duplicate the call. */
 function autocommitsAfterCalls(path: readonly ServiceStep[]): readonly ServiceStep[] {
@@ -12,7 +10,7 @@ function autocommitsAfterCalls(path: readonly ServiceStep[]): readonly ServiceSt
   return afterCalls.filter(({ peer, isInTransaction }) => !isInTransaction && !isEmbedded(peer) && !hasKeys(peer));
 }
 
-const hitsTransaction = ({ experiment }: Trial<RetrySchedule>): boolean => experiment.schedule.aim.isBefore !== true;
+const hitsTransaction = ({ experiment }: InterruptedTrial): boolean => experiment.schedule.aim?.isBefore !== true;
 
 export const lostCommit = interruption({
   name: 'lost-commit',

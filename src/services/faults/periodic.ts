@@ -1,76 +1,29 @@
 /**
- * A periodic job must have the same effects with many instances as with a single instance.
- *
- * 1. After one call of each operation, a day passes in coarse steps. That reveals the jobs, and when each job first has an effect.
- * 2. For each job, time passes coarsely until shortly before that moment, and then in fine steps, so that leases and leader elections
- * recover.
- * 3. The first instance that begins the job is held briefly, so that the other instances begin the job too.
- * 4. The job's effects are compared with the same run on one instance of each service.
+ * A periodic job must have the same effects with many instances as with a single instance. The first instance that begins the job is held
+ * briefly, so that the other instances begin the job too.
  */
 import { groupBy } from '../../base/core/index.ts';
 import { type Experiment, hasMissedAim, type Outcome, type PeriodicSchedule } from '../experiments/index.ts';
 import { hasEffect, type ServiceStep } from '../steps/index.ts';
-import type { CallFault, FaultSearch } from './fault.ts';
+import type { CallFault } from './fault.ts';
+import { approachJob, findPeriodicJobs, formatDuration, JOB_MS, type PeriodicJob, serviceOf, waitForStep } from './periodic-jobs.ts';
 
-const MINUTE_MS = 60_000;
-const DAY_MS = (24 * 60 + 10) * MINUTE_MS;
-/** Fine steps begin this long before the job. Coarse steps see a job up to 5 min late, and a fixed time of day is nearer in later runs. */
-const APPROACH_MS = 10 * MINUTE_MS;
-/** Long enough for an hourly job that was just missed to run again. */
-const LONGEST_WATCH_MS = APPROACH_MS + 65 * MINUTE_MS;
-/** How long the instances get to finish the job. This time plus the hold is not a multiple of any common timer period. */
-const JOB_MS = 9500;
-const MOST_JOBS = 6;
+const isEmptyPollFor = ([first]: readonly ServiceStep[], { isEmpty, idleSignature, atUs }: ServiceStep): boolean =>
+  isEmpty && idleSignature === first?.idleSignature && atUs < (first?.atUs ?? 0);
 
-const serviceOf = ({ signature }: ServiceStep): string => signature.split(' ', 1).join();
-/** Deletes are harmless to repeat. */
-const canBeDuplicated = (step: ServiceStep): boolean =>
-  hasEffect(step) && (step.kind === 'call' || step.accesses.some(({ action }) => action !== 'delete'));
-
-const isEmptyPollFor = (job: readonly ServiceStep[], { isEmpty, idleSignature, atUs }: ServiceStep): boolean =>
-  isEmpty && idleSignature === job[0]?.idleSignature && atUs < (job[0]?.atUs ?? 0);
-
-/** The schedules for each moment at which a service with several instances begins new work. */
-function jobsIn({ steps: all }: Outcome, steps: readonly ServiceStep[]): readonly (readonly PeriodicSchedule[])[] {
-  const nodes = groupBy(all, serviceOf);
-  const isReplicated = (step: ServiceStep): boolean => nodes.get(serviceOf(step))?.some(({ node }) => node !== step.node) === true;
-  const jobs: ServiceStep[][] = [];
-  for (const step of steps.filter(({ occurrence }) => occurrence === 0))
-    if (step.atUs - (jobs.at(-1)?.[0]?.atUs ?? Number.NEGATIVE_INFINITY) < 1000 * JOB_MS) jobs.at(-1)?.push(step);
-    else jobs.push([step]);
-  return jobs.flatMap((job) => {
-    const write = job.find((step) => (hasEffect(step) || step.kind === 'lock') && isReplicated(step));
-    if (write === undefined || !job.some(canBeDuplicated)) return [];
-    // Hold the lock step while other instances compete for it. Without a lock, hold the last read before the write, so that it goes stale.
-    const read = job.slice(0, job.indexOf(write)).findLast((step) => step.kind === 'read' && serviceOf(step) === serviceOf(write));
-    const aim = { signature: (write.kind === 'lock' ? write : (read ?? write)).signature, occurrence: 0 };
-    const travelMs = MINUTE_MS * Math.max(0, Math.floor((write.atUs / 1000 - APPROACH_MS) / MINUTE_MS));
-    const data = [...new Set(steps.filter(({ atUs }) => Math.abs(atUs - write.atUs) < 1000 * JOB_MS).flatMap(({ writes }) => writes))];
-    // A timer may also fire late, when another instance has finished the job and released the lock.
-    const aims = write.kind === 'lock' ? [aim, { ...aim, isBefore: true }] : [aim];
-    const isPolled = read !== undefined && write.kind !== 'lock' && all.some((step) => isEmptyPollFor(job, step));
-    return [
-      aims.map((each) => ({ kind: 'periodic', travelMs, aim: each, service: serviceOf(write), data, ...(isPolled && { isPolled }) })),
-    ];
-  });
-}
-
-const withSchedule = (experiment: Experiment, schedule: PeriodicSchedule): Experiment => ({ ...experiment, schedule });
-const formatDuration = (ms: number): string =>
-  ms < 90 * MINUTE_MS ? `${Math.round(ms / MINUTE_MS)} min` : `${Math.round(ms / 60 / MINUTE_MS)} h`;
-
-function* cases(search: FaultSearch): ReturnType<CallFault['cases']> {
-  const day = withSchedule(search.afterAllOperations(), { kind: 'periodic', travelMs: DAY_MS });
-  const outcome = yield* search.attempt(day);
-  if (outcome === null) return;
-  if (outcome.heldMs < MINUTE_MS) search.addLimit('periodic work, because a process was never idle long enough for time to be skipped');
-  else if (outcome.heldMs < DAY_MS - MINUTE_MS)
-    search.addLimit(`periodic work more than ${formatDuration(outcome.heldMs)} ahead, which took too long to reach`);
-  const steps = search.stepsOf(outcome);
-  if (steps.some((step) => step.kind === 'call' && hasEffect(step))) search.addLimit('stalls and failing steps within periodic jobs');
-  const jobs = jobsIn(outcome, steps);
-  if (jobs.length > MOST_JOBS) search.addLimit(`${jobs.length - MOST_JOBS} of ${jobs.length} periodic jobs (those that fire first)`);
-  for (const job of jobs.slice(-MOST_JOBS).flat()) yield* search.attempt(withSchedule(day, job));
+/** Returns no experiments if only services with a single instance take part in the job. */
+function experimentsFor({ newSteps, experimentWith }: PeriodicJob, day: Outcome): readonly Experiment[] {
+  const stepsByService = groupBy(day.steps, serviceOf);
+  const isReplicated = (step: ServiceStep): boolean => stepsByService.get(serviceOf(step))?.some(({ node }) => node !== step.node) === true;
+  const write = newSteps.find((step) => (hasEffect(step) || step.kind === 'lock') && isReplicated(step));
+  if (write === undefined) return [];
+  // Hold the lock step while other instances compete for it. Without a lock, hold the last read before the write, so that it goes stale.
+  const read = newSteps.slice(0, newSteps.indexOf(write)).findLast((step) => step.kind === 'read' && serviceOf(step) === serviceOf(write));
+  const aim = { signature: (write.kind === 'lock' ? write : (read ?? write)).signature, occurrence: 0 };
+  // A timer may also fire late, when another instance has finished the job and released the lock.
+  const aims = write.kind === 'lock' ? [aim, { ...aim, isBefore: true }] : [aim];
+  const isPolled = read !== undefined && write.kind !== 'lock' && day.steps.some((step) => isEmptyPollFor(newSteps, step));
+  return aims.map((each) => experimentWith({ aim: each, service: serviceOf(write), ...(isPolled && { isPolled }) }));
 }
 
 export const periodic: CallFault<PeriodicSchedule> = {
@@ -80,29 +33,28 @@ export const periodic: CallFault<PeriodicSchedule> = {
   placeKind: 'periodic',
   effect: 'waits',
   findingKind: 'periodic',
-  isIn: ({ schedule }) => schedule.kind === 'periodic',
-  cases,
-  async run(stage, _, { travelMs, aim, isPolled, hasOneInstance }) {
-    const [startMs, result] = [stage.nowMs, { answers: [], wasBlocked: false, hit: null as Outcome['hit'] }];
+  isIn: ({ schedule }) => schedule.kind === 'periodic' && schedule.fault === undefined,
+  *cases(search) {
+    const found = yield* findPeriodicJobs(search);
+    for (const experiment of found?.jobs.flatMap((job) => experimentsFor(job, found.day.outcome)) ?? []) yield* search.attempt(experiment);
+  },
+  async run(stage, _, { travelMs, aim, isPolled, hasOneInstance, watchMs }) {
+    const [startMs, result] = [stage.nowMs, { answers: [], wasBlocked: false, hit: null }];
     if (hasOneInstance) await stage.timers?.keepOneInstance();
-    await stage.timers?.travel(travelMs, aim === undefined);
+    if (aim === undefined && watchMs === undefined) await stage.timers?.travel(travelMs, true);
+    else await approachJob(stage, travelMs);
+    if (watchMs !== undefined) await stage.sleep(watchMs);
     if (aim === undefined) return { ...result, heldMs: stage.nowMs - startMs };
-    await stage.contents.takeChanges();
-    stage.beginPhase();
-    stage.beginGroup();
-    stage.control.arm(aim, 'hold', (step) => {
-      result.hit = { step, request: 0 };
-    });
-    await stage.sleep(LONGEST_WATCH_MS, () => result.hit !== null);
+    const hit = await waitForStep(stage, aim, 'hold');
     const heldMs = stage.nowMs - startMs;
     await stage.sleep(isPolled ? Math.max(stage.timing.longWaitMs, stage.timing.longestHoldMs) : stage.timing.longestHoldMs);
     stage.control.release();
     await stage.sleep(JOB_MS);
-    return { ...result, heldMs };
+    return { ...result, hit, heldMs };
   },
   *judge({ experiment }, oracle) {
     if (experiment.schedule.aim === undefined) return null;
-    const single = yield* oracle.run(withSchedule(experiment, { ...experiment.schedule, hasOneInstance: true }));
+    const single = yield* oracle.run({ ...experiment, schedule: { ...experiment.schedule, hasOneInstance: true } });
     if (hasMissedAim(single.experiment, single.outcome)) return null;
     return yield* oracle.expectNoDuplicates(single, experiment.schedule.data ?? []);
   },

@@ -6,6 +6,7 @@ import { lag } from './lag.ts';
 import { lostCommit } from './lost-commit.ts';
 import { outage } from './outage.ts';
 import { periodic } from './periodic.ts';
+import { inPeriodicJobs } from './periodic-interruption.ts';
 import { redelivery } from './redelivery.ts';
 import { reset } from './reset.ts';
 import { serializationFailure } from './serialization-failure.ts';
@@ -26,6 +27,7 @@ export const FAULTS: readonly (CallFault | OverlapFault)[] = [
   stalledOverlap,
   redelivery,
   periodic,
+  ...[stall, outage, serializationFailure, lostCommit].map(inPeriodicJobs),
 ];
 
 export const CALL_FAULTS = FAULTS.filter((fault) => 'run' in fault);

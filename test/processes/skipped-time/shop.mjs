@@ -46,7 +46,7 @@ async function sendStatements() {
   for (;;) {
     await sleep(DAY_MS - ((Date.now() - 3 * 3_600_000) % DAY_MS) + 50);
     if (isFixed && (await redis(`SET day:${Math.floor(Date.now() / DAY_MS)} taken NX`)) !== '+OK') continue;
-    if ((await redis('EXISTS subscribed')) === ':1') await bank('statements');
+    if ((await redis('EXISTS subscribed')) === ':1') await bank('statements').catch(console.error);
   }
 }
 

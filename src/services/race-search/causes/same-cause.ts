@@ -16,7 +16,7 @@ export const isOfAnswers = ({ kind }: Objection): boolean => kind === 'answer' |
 /** Overlaps, interruptions, expired leases and repetitions have different causes, even at the same statement. */
 function familyOf({ trial }: Objection): string {
   const fault = faultOf(trial.experiment);
-  if (fault !== undefined && trial.outcome.stall === 'resumed') return fault.name;
+  if (fault?.effect === 'interrupts' && trial.outcome.stall === 'resumed') return fault.name;
   return fault?.findingKind ?? fault?.name ?? 'overlap';
 }
 

@@ -32,10 +32,10 @@ export interface Terms {
 }
 
 export function circumstancesOf({ experiment, outcome }: Trial): Omit<Circumstances, 'successes' | 'caches' | 'pageTables' | 'excuses'> {
-  const { calls, start } = experiment;
+  const { calls, start, schedule } = experiment;
   const { effect, losesNoAnswer = outcome.stall === 'resumed' } = faultOf(experiment) ?? {};
   return {
-    isDisturbed: effect === 'interrupts' || (calls.length > 1 && outcome.heldMs > SHORTEST_STALL_MS) || outcome.crashes.length > 0,
+    isDisturbed: 'fault' in schedule || (calls.length > 1 && outcome.heldMs > SHORTEST_STALL_MS) || outcome.crashes.length > 0,
     losesNoAnswer,
     hasTwoHolders: outcome.stall === 'resumed' && calls.length > 1,
     isFenced: isFenced(outcome),

@@ -144,7 +144,7 @@ export class Judge {
     // A lock holder that has timed out no longer uses its lock. The `timeout` fault covers that case.
     if (outcome.stall === 'gave-up' && overlapFaultOf(experiment) !== undefined) return null;
     const objection = yield* this.#judgeOnce();
-    if (objection === null || outcome.stall === undefined) return objection;
+    if (objection === null || outcome.stall === undefined || experiment.calls.length === 0) return objection;
     const remaining = (yield* this.#learnIdleEffects(objection)) ? yield* this.#judgeOnce() : objection;
     const isAtStatement = outcome.hit?.step.kind !== 'call' && outcome.hit?.step.isBackground === false;
     return remaining !== null && isAtStatement && this.#excuses.allows('stalled-statement') ? null : remaining;

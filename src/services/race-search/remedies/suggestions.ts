@@ -237,6 +237,10 @@ const SUGGESTIONS: { readonly [kind in RaceKind]: (terms: Terms) => Suggestion }
     'claim-period',
     `Before ${later}, claim the run by inserting the job's name and period under a unique key, or run the timer in a single instance.`,
   ],
+  'overlapping runs': ({ later }) => [
+    'renew-lease',
+    `Hold a lock that is renewed until the run ends, or claim each item with a conditional write before ${later}.`,
+  ],
 };
 
 function avoidDeadlock({ first, harmful, earlier, later }: Terms): Suggestion {

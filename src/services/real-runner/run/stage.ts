@@ -123,7 +123,7 @@ export class RealStage implements Stage {
     const isSerialHold = schedule.kind === 'serial' && schedule.hold !== undefined && this.control.heldCount > 0;
     const fault = faultOf(this.#experiment);
     const isStall = isOver !== undefined || (overlapFaultOf(this.#experiment) !== undefined && this.#stall === undefined);
-    if (isStall && calls.length > 0 && this.control.heldCount > 0) return this.#stallFor(wantedMs, isOver);
+    if (isStall && this.control.heldCount > 0) return this.#stallFor(wantedMs, isOver);
     // Wait the whole time: a poll that began before the job was stored finds nothing, and would end the wait for that job too early.
     const isLead = hasLead(this.#experiment) && calls.length === 1 && this.control.heldCount > 0;
     if ((fault !== undefined && fault.effect !== 'repeats') || isSerialHold || isLead) return void (await waiting.sleep(wantedMs, isOver));

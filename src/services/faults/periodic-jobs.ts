@@ -1,0 +1,86 @@
+/**
+ * Finds the periodic jobs of the services, and advances the clock to one of them.
+ *
+ * 1. After one call of each operation, a day passes in coarse steps. That reveals the jobs, and when each job first has an effect.
+ * 2. To reach a job again, time passes coarsely until shortly before that moment. Fine steps follow, so that leases and leader elections
+ *    recover.
+ */
+import type { Experiment, Outcome, PeriodicSchedule, Stage, StepEffect, Work } from '../experiments/index.ts';
+import { type Aim, hasEffect, type ServiceStep } from '../steps/index.ts';
+import type { FaultSearch, Trial } from './fault.ts';
+
+export const MINUTE_MS = 60_000;
+const DAY_MS = (24 * 60 + 10) * MINUTE_MS;
+/** Fine steps begin this long before the job. Coarse steps see a job up to 5 min late, and a fixed time of day is nearer in later runs. */
+const APPROACH_MS = 10 * MINUTE_MS;
+/** Long enough for an hourly job that was just missed to run again. */
+const LONGEST_WATCH_MS = APPROACH_MS + 65 * MINUTE_MS;
+/** How long the instances get to finish the job. This time plus the hold is not a multiple of any common timer period. */
+export const JOB_MS = 9500;
+const MOST_JOBS = 6;
+
+export interface PeriodicJob {
+  /** The steps that no service had sent before this job. */
+  readonly newSteps: readonly ServiceStep[];
+  /** All steps around the job's first write, without routine steps other than commits. */
+  readonly path: readonly ServiceStep[];
+  /** Builds the experiment that reaches this job. */
+  experimentWith(more: Partial<PeriodicSchedule>): Experiment;
+}
+
+export const serviceOf = ({ signature }: ServiceStep): string => signature.split(' ', 1).join();
+export const formatDuration = (ms: number): string =>
+  ms < 90 * MINUTE_MS ? `${Math.round(ms / MINUTE_MS)} min` : `${Math.round(ms / 60 / MINUTE_MS)} h`;
+
+/** Deletes are harmless to repeat. */
+const canBeDuplicated = (step: ServiceStep): boolean =>
+  hasEffect(step) && (step.kind === 'call' || step.accesses.some(({ action }) => action !== 'delete'));
+
+/** Returns a job for each moment at which a service begins new work. `steps` are the steps of `all` that are not routine. */
+function jobsIn(day: Experiment, all: readonly ServiceStep[], steps: readonly ServiceStep[]): readonly PeriodicJob[] {
+  const groups: ServiceStep[][] = [];
+  for (const step of steps.filter(({ occurrence }) => occurrence === 0))
+    if (step.atUs - (groups.at(-1)?.[0]?.atUs ?? Number.NEGATIVE_INFINITY) < 1000 * JOB_MS) groups.at(-1)?.push(step);
+    else groups.push([step]);
+  const work = new Set(steps);
+  return groups.flatMap((newSteps) => {
+    const write = newSteps.find((step) => hasEffect(step) || step.kind === 'lock');
+    if (write === undefined || !newSteps.some(canBeDuplicated)) return [];
+    const path = all.filter((step) => Math.abs(step.atUs - write.atUs) < 1000 * JOB_MS && (work.has(step) || step.kind === 'commit'));
+    const travelMs = MINUTE_MS * Math.max(0, Math.floor((write.atUs / 1000 - APPROACH_MS) / MINUTE_MS));
+    const data = [...new Set(path.flatMap((step) => (work.has(step) ? step.writes : [])))];
+    const schedule = { kind: 'periodic', travelMs, service: serviceOf(write), data } as const;
+    return { newSteps, path, experimentWith: (more) => ({ ...day, schedule: { ...schedule, ...more } }) };
+  });
+}
+
+/** Lets a day pass, and returns the jobs to test. Returns null if the search needs no more experiments. */
+export function* findPeriodicJobs(search: FaultSearch): Work<{ readonly day: Trial; readonly jobs: readonly PeriodicJob[] } | null> {
+  const experiment: Experiment = { ...search.afterAllOperations(), schedule: { kind: 'periodic', travelMs: DAY_MS } };
+  const day = yield* search.attempt(experiment);
+  if (day === null) return null;
+  if (day.heldMs < MINUTE_MS) search.addLimit('periodic work, because a process was never idle long enough for time to be skipped');
+  else if (day.heldMs < DAY_MS - MINUTE_MS)
+    search.addLimit(`periodic work more than ${formatDuration(day.heldMs)} ahead, which took too long to reach`);
+  const jobs = jobsIn(experiment, day.steps, search.stepsOf(day));
+  if (jobs.length > MOST_JOBS) search.addLimit(`${jobs.length - MOST_JOBS} of ${jobs.length} periodic jobs (those that fire first)`);
+  return { day: { experiment, outcome: day }, jobs: jobs.slice(-MOST_JOBS) };
+}
+
+/** Advances the clock to shortly before the job. Only the effects after that moment are compared. */
+export async function approachJob(stage: Stage, travelMs: number): Promise<void> {
+  await stage.timers?.travel(travelMs, false);
+  await stage.contents.takeChanges();
+  stage.beginPhase();
+  stage.beginGroup();
+}
+
+/** Lets time pass until the job sends the target step, and applies `effect` to that step. Returns null if the step never comes. */
+export async function waitForStep(stage: Stage, aim: Aim, effect: StepEffect): Promise<Outcome['hit']> {
+  let hit: Outcome['hit'] = null;
+  stage.control.arm(aim, effect, (step) => {
+    hit = { step, request: 0 };
+  });
+  await stage.sleep(LONGEST_WATCH_MS, () => hit !== null);
+  return hit;
+}
