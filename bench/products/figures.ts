@@ -29,6 +29,18 @@ function timeOf(mode: Mode, { product, results, failures, judgements, known, mis
   };
 }
 
+function waitingOf(mode: Mode, { product, results: [result] }: Score): Figure {
+  const { samples = 0, idleSamples = 0 } = result?.waiting ?? {};
+  const { experiments = 0, remedy_experiments: trials = 0 } = result?.report.comparison ?? {};
+  return {
+    metric: `${mode}: ${product.name}, pure waiting`,
+    value: samples === 0 ? null : idleSamples / samples,
+    unit: 'times the wall time',
+    bar: mode === 'whole' ? '<= 0.1' : '<= 0.2',
+    note: `${idleSamples} of ${samples} samples; ${experiments} experiments, and ${trials} for remedies`,
+  };
+}
+
 export function figuresOf(mode: Mode, build: string, scores: readonly Score[]): Figure[] {
   const all = scores.flatMap(({ judgements }) => judgements);
   const real = withVerdict(all, 'real');
@@ -55,5 +67,6 @@ export function figuresOf(mode: Mode, build: string, scores: readonly Score[]): 
     share('unlabelled findings', unlabelled, all.length),
     share('harmless findings', withVerdict(all, 'harmless').length, all.length),
     ...scores.map((score) => timeOf(mode, score)),
+    ...(mode === 'aimed' ? [] : scores.map((score) => waitingOf(mode, score))),
   ];
 }

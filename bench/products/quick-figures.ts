@@ -15,18 +15,6 @@ function endedWithin(scores: readonly Score[], minutes: number, bar: string): Fi
   };
 }
 
-function waitingOf({ product, results: [result] }: Score): Figure {
-  const { samples = 0, idleSamples = 0 } = result?.waiting ?? {};
-  const { experiments = 0, remedy_experiments: trials = 0 } = result?.report.comparison ?? {};
-  return {
-    metric: `quick: ${product.name}, pure waiting`,
-    value: samples === 0 ? null : idleSamples / samples,
-    unit: 'times the wall time',
-    bar: '<= 0.2',
-    note: `${idleSamples} of ${samples} samples; ${experiments} experiments, and ${trials} for remedies`,
-  };
-}
-
 export function quickFigures(scores: readonly Score[]): Figure[] {
   const known = scores.flatMap((score) => score.known).length;
   const found = known - scores.flatMap(({ missed }) => missed).length;
@@ -40,6 +28,5 @@ export function quickFigures(scores: readonly Score[]): Figure[] {
     },
     endedWithin(scores, 10, '>= 100'),
     endedWithin(scores, 3, '>= 75'),
-    ...scores.map(waitingOf),
   ];
 }

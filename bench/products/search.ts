@@ -46,7 +46,7 @@ export interface SearchResult {
   readonly secondsUntil: Readonly<Record<string, number>>;
   /** It was interrupted once it had printed all known races. */
   readonly wasInterrupted?: boolean;
-  /** Only of a quick search. */
+  /** Absent in an aimed search. */
   readonly waiting?: Waiting | undefined;
   /** The lines of standard error, each with its second. */
   readonly log?: readonly string[];
@@ -99,7 +99,7 @@ export async function runSearch(search: Search, command: string, options: readon
     return stopsEarly && mode === 'whole' && known.every(({ names }) => names.some((each) => confirmed.has(each)));
   };
   const running = inCopyOfProject(project, (copy) => runNode(args, copy, { interruptsAt: noteLine }));
-  const waiting = mode === 'quick' ? await sampleWaiting(running) : undefined;
+  const waiting = mode === 'aimed' ? undefined : await sampleWaiting(running);
   const { stdout, stderr, cpuSeconds, wasInterrupted } = await running;
   const report = parseReport(stdout);
   if (report === null) {
