@@ -1,4 +1,5 @@
 import { expect, it } from 'vitest';
+import { figuresOf } from '../../bench/products/figures.ts';
 import { judge } from '../../bench/products/judge.ts';
 import type { Label, Product } from '../../bench/products/product.ts';
 import { quickFigures } from '../../bench/products/quick-figures.ts';
@@ -30,7 +31,9 @@ it.each([
 });
 
 it('a quick search that was stopped has not ended, and waiting needs samples', () => {
-  expect(quickFigures([all, some]).map(({ value }) => value)).toEqual([75, 50, 0, null, null]);
+  expect(quickFigures([all, some]).map(({ value }) => value)).toEqual([75, 50, 0]);
+  const waiting = figuresOf('whole', 'build', [all, some]).filter(({ metric }) => metric.endsWith('pure waiting'));
+  expect(waiting.map(({ value, bar }) => `${value} ${bar}`)).toEqual(['null <= 0.1', 'null <= 0.1']);
 });
 
 it('a later label judges its finding, but no search has to find that race', () => {
