@@ -48,4 +48,21 @@ describe.skipIf(cannotSkip)('a periodic job', { timeout: 400_000 }, () => {
     expect([findings.map(({ name, cause }) => `${name.split(':').at(-1)} (${cause?.kind})`), gaps, left]).toEqual([expected, [], []]);
     expect(places?.map(({ state }) => state)).toContain(expected.length > 0 ? 'race' : 'tried');
   });
+
+  it('is tested although it handles its seeded rows while the idle services are observed', async () => {
+    const server = `${service('')}${BANK} (async () => { for (;;) { await sleep(10_000); try { ${BATCH} } catch {} } })();`;
+    const files = { 'server.cjs': server, 'schema.sql': `${SCHEMA} INSERT INTO bills (due) VALUES (now()), (now());` };
+    const { findings } = await searchWithSkipping(files, { nodes: 1 }, { interruptions: ['periodic-outage'], only: 'periodic' });
+    expect(findings.map(({ cause }) => [cause?.kind, cause?.statements.at(-1)?.text])).toEqual([
+      ['retry after failure', expect.stringContaining('POST /charges')],
+    ]);
+  });
+
+  it('is listed as not compared if there is only one instance, and a misspelt service is not reported as fixed', async () => {
+    const files = { 'server.cjs': serverWith(forEachBill(CHARGE + MARK)), 'schema.sql': SCHEMA };
+    const options = { interruptions: ['periodic'], only: 'periodic:nosuch:bank.example' };
+    const { notTested, gaps } = await searchWithSkipping(files, { nodes: 1 }, options);
+    expect(notTested).toContainEqual(expect.stringContaining('whether each instance runs the periodic jobs'));
+    expect(gaps).toEqual([expect.stringContaining('the program has no service "nosuch"')]);
+  });
 });

@@ -88,7 +88,7 @@ function experimentsOf(fault: CallFault, outcome = outcomeOf(), more: Partial<Fa
 }
 
 const periodicExperimentsOf = (steps: readonly ServiceStep[]): readonly Experiment[] =>
-  experimentsOf(periodic, outcomeOf({ steps, heldMs: 9e7 }));
+  experimentsOf(periodic, outcomeOf({ steps, heldMs: 9e7 }), { hasSeveralInstances: true });
 
 const aimsOf = (experiments: readonly Experiment[]): readonly string[] =>
   experiments.flatMap(({ schedule }) => JSON.stringify(schedule).match(/(?<="signature":")[^"]+/) ?? []);

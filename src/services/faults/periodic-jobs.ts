@@ -5,6 +5,7 @@
  * 2. To reach a job again, time passes coarsely until shortly before that moment. Fine steps follow, so that leases and leader elections
  *    recover.
  */
+import { groupBy } from '../../base/core/index.ts';
 import type { Experiment, Outcome, PeriodicSchedule, Stage, StepEffect, Work } from '../experiments/index.ts';
 import { type Aim, hasEffect, type ServiceStep } from '../steps/index.ts';
 import type { FaultSearch, Trial } from './fault.ts';
@@ -36,6 +37,21 @@ export const formatDuration = (ms: number): string =>
 const canBeDuplicated = (step: ServiceStep): boolean =>
   hasEffect(step) && (step.kind === 'call' || step.accesses.some(({ action }) => action !== 'delete'));
 
+/**
+ * Returns the steps of the day without polls and heartbeats. A job that fired while the idle services were observed was also learnt as
+ * routine. So a routine statement is left out only if an instance repeats it within the first minute, and still sends it later in the day.
+ */
+function workIn(day: Outcome, search: FaultSearch): readonly ServiceStep[] {
+  const isFrequent = (steps: readonly ServiceStep[]): boolean => {
+    const seconds = steps.map(({ atUs }) => Math.floor(atUs / 1e6));
+    return new Set(seconds.filter((second) => second < 55)).size > 1 && 1000 * (seconds.at(-1) ?? 0) > day.heldMs / 2;
+  };
+  const byInstance = groupBy(day.steps, ({ node, signature }) => `${node} ${signature}`);
+  const frequent = new Set([...byInstance.values()].filter(isFrequent).map(([step]) => step?.signature));
+  const unusual = new Set(search.stepsOf(day));
+  return day.steps.filter((step) => unusual.has(step) || !frequent.has(step.signature));
+}
+
 /** Returns a job for each moment at which a service begins new work. `steps` are the steps of `all` that are not routine. */
 function jobsIn(day: Experiment, all: readonly ServiceStep[], steps: readonly ServiceStep[]): readonly PeriodicJob[] {
   const groups: ServiceStep[][] = [];
@@ -62,7 +78,7 @@ export function* findPeriodicJobs(search: FaultSearch): Work<{ readonly day: Tri
   if (day.heldMs < MINUTE_MS) search.addLimit('periodic work, because a process was never idle long enough for time to be skipped');
   else if (day.heldMs < DAY_MS - MINUTE_MS)
     search.addLimit(`periodic work more than ${formatDuration(day.heldMs)} ahead, which took too long to reach`);
-  const jobs = jobsIn(experiment, day.steps, search.stepsOf(day));
+  const jobs = jobsIn(experiment, day.steps, workIn(day, search));
   if (jobs.length > MOST_JOBS) search.addLimit(`${jobs.length - MOST_JOBS} of ${jobs.length} periodic jobs (those that fire first)`);
   return { day: { experiment, outcome: day }, jobs: jobs.slice(-MOST_JOBS) };
 }

@@ -36,6 +36,8 @@ export const periodic: CallFault<PeriodicSchedule> = {
   isIn: ({ schedule }) => schedule.kind === 'periodic' && schedule.fault === undefined,
   *cases(search) {
     const found = yield* findPeriodicJobs(search);
+    if (found?.jobs.length && !search.hasSeveralInstances)
+      search.addLimit('whether each instance runs the periodic jobs: set `nodes` to 2, also in place of several worker processes');
     for (const experiment of found?.jobs.flatMap((job) => experimentsFor(job, found.day.outcome)) ?? []) yield* search.attempt(experiment);
   },
   async run(stage, _, { travelMs, aim, isPolled, hasOneInstance, watchMs }) {

@@ -3,6 +3,7 @@ import { intersects } from '../dependencies/index.ts';
 import { type Experiment, type Outcome, type RecordedOperations, SKIPPED_TIME_ABILITIES } from '../experiments/index.ts';
 import { FAULTS } from '../faults/index.ts';
 import { Comparison, type ComparisonFinding, type ComparisonResult, hasPendingRemedy } from '../race-search/index.ts';
+import { hasEffect } from '../steps/index.ts';
 import { Limits, type ObservedRunner } from './limits.ts';
 import { compareInSessions } from './parallel/compare-in-sessions.ts';
 import type { RealFinding, RealResult, SearchOptions, TimelineStep } from './results.ts';
@@ -24,7 +25,7 @@ function timelineOf(
 ): readonly TimelineStep[] {
   const hit = outcome?.hit?.step;
   return (outcome?.steps ?? [])
-    .filter((step) => !tap.routine.hasStep(step))
+    .filter((step) => !tap.routine.hasStep(step) || (outcome?.answers.length === 0 && hasEffect(step)))
     .map(({ node, operation, call, isBackground, text, source, line, signature, occurrence, reads, writes }, index, steps) => ({
       role: (['first', 'rival', 'harmful'] as const).find((role) => blamed?.[role] === steps[index]),
       instance: everyInstance.find(({ id }) => id === node)?.name ?? '',

@@ -112,8 +112,7 @@ function listPeriodicUnits(survey: Survey, { interruptions, only }: ComparisonOp
   const faults = CALL_FAULTS.filter(
     ({ name, effect, needs }) => effect === 'waits' && interruptions.includes(name) && runner.abilities.includes(needs.ability),
   );
-  if (profile === undefined || faults.length === 0 || !runner.hasSeveralInstances || (only !== undefined && !namesPeriodicWork(only)))
-    return [];
+  if (profile === undefined || faults.length === 0 || (only !== undefined && !namesPeriodicWork(only))) return [];
   return [{ kind: 'timers', label: 'periodic work', parts: [], cases: (context) => faultCases(context, profile, faults) }];
 }
 

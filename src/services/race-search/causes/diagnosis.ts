@@ -87,7 +87,8 @@ function partyOf(survey: Survey, solo: Trial, evidence: Trial): Party {
   };
   return {
     operation: solo.experiment.calls[0]?.operation ?? labelOfExperiment(solo.experiment),
-    path: survey.stepsOf(solo.outcome).map(withLine),
+    // The steps of a periodic job may have been learnt as routine.
+    path: (solo.experiment.calls.length === 0 ? solo.outcome.steps : survey.stepsOf(solo.outcome)).map(withLine),
   };
 }
 

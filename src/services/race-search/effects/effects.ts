@@ -64,9 +64,10 @@ export class Effects {
   }
 
   /** What the group has stored and sent. */
-  factsOf({ outcome }: Pick<Trial, 'outcome'>, isDisturbed = false, excuses = new Excuses()): readonly Fact[] {
+  factsOf({ experiment, outcome }: Pick<Trial, 'outcome'> & Partial<Trial>, isDisturbed = false, excuses = new Excuses()): readonly Fact[] {
     const stored = factsOfChanges(outcome.changes, outcome.durationMs, excuses);
-    return this.exclusions.apply([...stored, ...factsOfCalls(outcome, isDisturbed, excuses)], excuses, outcome.steps);
+    const testsIdleWork = experiment !== undefined && faultOf(experiment)?.effect === 'waits';
+    return this.exclusions.apply([...stored, ...factsOfCalls(outcome, isDisturbed, excuses)], excuses, outcome.steps, testsIdleWork);
   }
 
   /** Whether the group has had effects, and `ignore` or idle work leaves all of them out. */

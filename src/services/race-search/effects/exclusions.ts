@@ -92,20 +92,21 @@ export class Exclusions {
     return filters.some((filter) => selects(filter, fact) && !idle.some((other) => selects(filter, other)));
   }
 
-  apply(facts: readonly Fact[], excuses = new Excuses(), steps: readonly ServiceStep[] = []): readonly Fact[] {
+  /** `keepsIdleWork` is for experiments that test the idle work itself. */
+  apply(facts: readonly Fact[], excuses = new Excuses(), steps: readonly ServiceStep[] = [], keepsIdleWork = false): readonly Fact[] {
     const withPolls = [...steps, ...this.polls];
     const withJobs = facts.flatMap((fact) => withoutQueueState(fact, excuses, withPolls));
     return withJobs.flatMap((fact) => {
       const { place, title, scope } = fact;
       if (this.#patterns.length + this.#idle.size + this.unstableTexts.size === 0) return fact;
-      if (this.excludes(place, title)) return [];
-      const isOfRequest = this.#isOfRequest(fact, steps);
+      if (keepsIdleWork ? this.#isAlwaysExcluded([place, title]) : this.excludes(place, title)) return [];
+      const keepsIdleFields = keepsIdleWork || this.#isOfRequest(fact, steps);
       const kept = mapFact(fact, (value, path) => {
         const field = path.slice(scope.length);
         // The content of a key or a call is named without its wrapper: `cart:*.updatedAt`.
         const inner = field.replace(/^\.(value|body)\./, '.');
         const names = [place + field, title + field, place + inner, title + inner];
-        return (isOfRequest ? this.#isAlwaysExcluded(names) : this.excludes(...names)) ? undefined : value;
+        return (keepsIdleFields ? this.#isAlwaysExcluded(names) : this.excludes(...names)) ? undefined : value;
       });
       return kept.kind === 'updated' && changedFields(kept).length === 0 ? [] : kept;
     });

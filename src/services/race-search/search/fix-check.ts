@@ -117,10 +117,13 @@ export class FixCheck {
   }
 
   #findDoubt(): string | null {
-    const { kind, operations, suffix } = this.#named;
-    const { profiles, failures } = this.#survey;
+    const { name, kind, operations, suffix } = this.#named;
+    const { profiles, failures, runner } = this.#survey;
     const failing = operations.find((operation) => !profiles.has(operation));
     if (failing !== undefined) return `${failing} never succeeded (${failures.get(failing) ?? 'it does not replay'})`;
+    const service = namesPeriodicWork(kind) ? name.split(':')[1] : undefined;
+    if (service !== undefined && !runner.instanceNames.some((instance) => `${instance}-`.startsWith(`${service}-`)))
+      return `the program has no service ${JSON.stringify(service)}`;
     const label = this.#label;
     const ifIntended = `If that is intended, ask for ${namesPeriodicWork(kind) ? kind : `${kind === 'error' ? 'race' : kind}:${label}`}`;
     const idle = operations.find((operation) => this.#changesNothing(operation));
@@ -151,7 +154,7 @@ export class FixCheck {
 
   #describeNoOrders(label: string): string {
     const { kind, operations } = this.#named;
-    if (namesPeriodicWork(kind)) return 'no periodic work ran (testing it needs the `calendar` fault and two instances)';
+    if (namesPeriodicWork(kind)) return 'no periodic work ran (testing it needs the fault `calendar`)';
     if (isKindOfRepetition(kind)) return `${label} was not delivered again, which needs its name in \`atLeastOnce\``;
     if (operations.length === 1) return `${label} was not interrupted, which needs a write and a fault such as kill or reset`;
     return `the calls of ${label} never overlapped`;

@@ -185,7 +185,10 @@ export const EXCUSES = {
   'per-instance': {
     basis: 'guess',
     reason: 'each instance may be meant to do this for itself',
-    words: { place: /(^|_)(heartbeats?|health\w*|ping|alive|instances?|nodes?|workers?|process(es)?|stats)(_|$)/ },
+    words: {
+      place:
+        /(^|_)(heartbeats?|health\w*|ping|alive|instances?|nodes?|workers?|process(es)?|stats|logs?|(job|task|cron)_(runs?|executions?|history))(_|$)/,
+    },
   },
   'other-input': { basis: 'guess', reason: 'a third party was asked once more, and gave another answer' },
 

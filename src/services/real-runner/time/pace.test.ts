@@ -7,13 +7,13 @@ const START_MS = Date.UTC(2030, 0, 1, 11, 7, 3, 456);
 const heartbeat = { node: 1, signature: 'renew', kind: 'write', writes: ['redis lock'], isEmpty: false } as unknown as ServiceStep;
 
 /** Returns the date after each step of a wait in which a short timer is always due. */
-function datesOf(pace: Pace, ms: number, heartbeatMs = Number.POSITIVE_INFINITY): readonly number[] {
+function datesOf(pace: Pace, ms: number, heartbeatMs = Number.POSITIVE_INFINITY, beat = heartbeat): readonly number[] {
   const [steps, dates] = [[] as ServiceStep[], [] as number[]];
   for (let elapsedMs = 0, beatMs = 0; elapsedMs < ms; dates.push(START_MS + elapsedMs)) {
     const { mostMs, grainMs } = pace.next(steps, elapsedMs, START_MS + elapsedMs);
     elapsedMs += Math.min(mostMs, grainMs);
     if (elapsedMs - beatMs < heartbeatMs) continue;
-    steps.push(heartbeat);
+    steps.push(beat);
     beatMs = elapsedMs;
   }
   return dates;
@@ -28,6 +28,10 @@ it('an hour takes a few hundred steps, and no step in the first minute exceeds a
 
 it.each([700, 10_000, 100_000])('no step is longer than a third of a heartbeat of %d ms', (periodMs) => {
   expect(longestStepIn(datesOf(new Pace('fine'), HOUR_MS, periodMs))).toBeLessThanOrEqual(periodMs / 3);
+});
+
+it('a Redis script counts as a heartbeat even if it answers 0, as the renewal script of python-redis-lock does', () => {
+  expect(longestStepIn(datesOf(new Pace('fine'), HOUR_MS, 40_000, { ...heartbeat, kind: 'script', isEmpty: true }))).toBe(10_000);
 });
 
 it('a coarse day ignores heartbeats, and stops at every fifth minute and at the last minute of each hour', () => {

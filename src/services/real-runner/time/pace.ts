@@ -25,6 +25,9 @@ const HOUR_MS = 60 * MINUTE_MS;
  */
 export type Coarseness = 'fine' | 'by-minute' | 'coarse';
 
+/** The answer of a Redis script does not show whether the script has renewed a lease. */
+const mayBeHeartbeat = (step: ServiceStep): boolean => hasEffect(step) || step.kind === 'script';
+
 const timeToGrid = (dateMs: number, gridMs: number): number => gridMs - ((dateMs - GRID_OFFSET_MS + 1) % gridMs) + 1;
 
 export class Pace {
@@ -43,7 +46,7 @@ export class Pace {
   }
 
   #shortestHeartbeatMs(steps: readonly ServiceStep[], elapsedMs: number): number {
-    for (const { node, signature } of steps.slice(this.#seenCount ?? steps.length).filter(hasEffect)) {
+    for (const { node, signature } of steps.slice(this.#seenCount ?? steps.length).filter(mayBeHeartbeat)) {
       const { atMs = Number.NEGATIVE_INFINITY, periodMs = Number.POSITIVE_INFINITY } = this.#writes.get(`${node} ${signature}`) ?? {};
       const pauseMs = elapsedMs - atMs;
       this.#writes.set(`${node} ${signature}`, {

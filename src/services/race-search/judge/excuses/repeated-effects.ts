@@ -32,7 +32,7 @@ export function repeatedLinesOf({ extra, missing, expected }: Difference): reado
   });
 }
 
-/** Whether each instance may be meant to have this effect: it names its instance, or seems to be a heartbeat, a metric or a query. */
+/** Whether each instance may be meant to have this effect: it names its instance, or seems to be a heartbeat, a log, a metric or a query. */
 export const seemsPerInstance = ({ fact, text }: Line): boolean =>
   text.includes('<name>') ||
   [EXCUSES['per-instance'].words.place, EXCUSES.metric.words.place].some((words) => words.test(snakeCase(fact.title))) ||
