@@ -10,8 +10,8 @@ struct wait_call;
 static struct thread {
   pid_t id, process;
   int stat_file;
-  int depth;          /* The number of traced ancestors of its process. In a server, plus SERVER_DEPTH. */
-  int has_io_uring;   /* It has set up a ring, whose timeouts the supervisor cannot see. */
+  int depth;          /* The number of traced ancestors of the thread's process. Database servers add SERVER_DEPTH. */
+  int has_io_uring;   /* The thread has called io_uring_setup. The supervisor cannot see io_uring timeouts. */
   int is_jvm_thread;  /* A JVM housekeeping thread. Its short waits may end late, like those of a server. */
   int is_stopped;     /* by a signal such as SIGSTOP */
   int is_interrupted; /* by the supervisor, which has yet to see its stop */
@@ -59,7 +59,7 @@ static int number_after(const char *text, const char *label) {
 
 enum { UNKNOWN_CALL = -2 };
 
-/* Returns the system call in which the thread is blocked. The kernel does not tell that for a running thread. */
+/* Returns the system call in which the thread is blocked, or UNKNOWN_CALL if the thread is running or /proc cannot be read. */
 static int current_call(const struct thread *t) {
   char text[32];
   return read_proc(t->id, "syscall", text, sizeof text) <= 0 || text[0] == 'r' ? UNKNOWN_CALL : atoi(text);

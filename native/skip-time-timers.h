@@ -90,7 +90,7 @@ static void move_timer_files(void) {
   }
 }
 
-/* From now on, the process's threads stop at each system call. A thread of a pool has to stop once for that to take effect. */
+/* Traces every system call of the process from now on. Interrupts parked threads, because tracing only starts at a thread's next stop. */
 static void note_socket_timeout(const struct thread *t) {
   EACH_THREAD(other) {
     if (other->process != t->process || other->reads_with_timeout) continue;

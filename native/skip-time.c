@@ -9,7 +9,8 @@
  * 2. A seccomp filter stops a thread before a wait with a timeout, and the supervisor notes the deadline (-waits.h, -timers.h).
  * 3. The command "step MOST_MS GRAIN_MS" moves the clock to the next deadline, but only if no thread has run since the previous answer.
  *    So the caller has seen everything that the threads have sent. Waits shorter than GRAIN_MS may end up to GRAIN_MS late.
- * 4. A long step may pass a timeout together with the event that it guards. So the step wakes only the servers, and prints "asleep".
+ * 4. A long step may pass both the time at which a server answers and the timeout of its client.
+ *    So a long step wakes only the servers, and prints "asleep" to say that the services still sleep.
  *    The caller forwards the servers' answers, and sends "wake". The services then wake, child processes before their parents.
  * 5. The command "back" sets the date back to the real date. The monotonic clocks keep their lead.
  * 6. Each change of the clock is announced as "lead MONOTONIC_MS DATE_MS", before any thread sees it.
@@ -65,15 +66,15 @@
 
 #define JOIN_SIGNAL SIGRTMIN
 #define HOUSEKEEPING_GRAIN SECOND
-#define SHORTEST_LONG_STEP (2 * SECOND)
+#define LONG_STEP_THRESHOLD (2 * SECOND)
 #define LONGEST_IDLE_WAIT (50 * MS)
 #define LONGEST_SHUTDOWN (30 * SECOND)
 /* Once the date is this far ahead, a service's parent processes stop at each system call, so that file timestamps can be shifted. */
 #define LEAST_FILE_LEAD (2 * SECOND)
 
 static int signals;
-/* The supervisor does not yet end the waits of threads with a smaller `depth`. */
-static int least_waking_depth;
+/* Threads with a smaller `depth` are not woken yet, even if their deadline has passed. */
+static int min_depth_to_wake;
 
 static struct thread *find_or_add_thread(pid_t id) {
   struct thread *t = find_thread(id);
@@ -133,7 +134,7 @@ static int64_t end_due_waits(int64_t limit) {
   EACH_THREAD(t) {
     if (t->alarm <= time) fire_alarm(t);
     if (t->alarm - time < limit) limit = t->alarm - time;
-    if (!t->is_late || t->deadline - time >= limit || t->depth < least_waking_depth) continue;
+    if (!t->is_late || t->deadline - time >= limit || t->depth < min_depth_to_wake) continue;
     if (t->deadline > time) limit = t->deadline - time;
     else {
       t->deadline = NEVER;
@@ -194,19 +195,19 @@ static void step(int64_t most, int64_t grain) {
   if (distance <= 0) return;
   move_clock(distance);
   move_timer_files();
-  if (distance < SHORTEST_LONG_STEP) return;
-  least_waking_depth = SERVER_DEPTH;
+  if (distance < LONG_STEP_THRESHOLD) return;
+  min_depth_to_wake = SERVER_DEPTH;
   dprintf(1, "asleep\n");
 }
 
 /* Children wake first, because a master process would otherwise kill the workers that have not yet sent their heartbeat. */
 static void wake_services(void) {
-  while (least_waking_depth > 0) {
+  while (min_depth_to_wake > 0) {
     wait_until_idle();
     int next = 0;
     int64_t time = now();
-    EACH_THREAD(t) if (t->deadline <= time && t->depth < least_waking_depth && t->depth > next) next = t->depth;
-    least_waking_depth = next;
+    EACH_THREAD(t) if (t->deadline <= time && t->depth < min_depth_to_wake && t->depth > next) next = t->depth;
+    min_depth_to_wake = next;
   }
 }
 
@@ -243,7 +244,7 @@ static int supervise(void) {
   signal(SIGPIPE, SIG_IGN);
   signals = signalfd(-1, &set, SFD_NONBLOCK);
   while (serve(0, 60 * SECOND) != INPUT || handle_command()) continue;
-  least_waking_depth = 0;
+  min_depth_to_wake = 0;
   for (int64_t end = now() + LONGEST_SHUTDOWN; thread_count > 0 && now() < end;) serve(-1, SECOND);
   return 0;
 }

@@ -46,7 +46,7 @@ export interface SearchResult {
   readonly secondsUntil: Readonly<Record<string, number>>;
   /** It was interrupted once it had printed all known races. */
   readonly wasInterrupted?: boolean;
-  /** Absent in an aimed search. */
+  /** Absent in `aimed` mode. */
   readonly waiting?: Waiting | undefined;
   /** The lines of standard error, each with its second. */
   readonly log?: readonly string[];

@@ -31,8 +31,8 @@ describe.skipIf(cannotSkip)('a step that fails', { timeout: 240_000 }, () => {
     expect(verdictOf(await searchFor('serialization-failure', server))).toEqual(expected);
   });
 
-  it('a COMMIT that is sent with a Flush and fails has ended its transaction, so a retry needs no ROLLBACK', async () => {
-    // With `rows`, the driver sends Execute and Flush, as pg8000 does. After an error, the driver leaves the Sync to its user.
+  it('a failed COMMIT sent with Flush ends the transaction, so a retry needs no ROLLBACK', async () => {
+    // With `rows`, the driver sends Execute and Flush, as pg8000 does. After an error, the application must send Sync itself.
     const server = service(`const client = await pool.connect();
       for (let tries = 0; tries < 2; tries++) try { await client.query('BEGIN ISOLATION LEVEL SERIALIZABLE'); ${WRITE + CHARGE}
         await client.query({ text: 'COMMIT', rows: 1 }); break; } catch { client.connection.sync(); }

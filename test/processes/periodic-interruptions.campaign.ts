@@ -37,7 +37,12 @@ describe.skipIf(cannotSkip)('a periodic job', { timeout: 400_000 }, () => {
     ['passes if it makes the same call in each run', 'stall', `const id = 1; ${CHARGE_WITH_TIMEOUT}`, []],
     ['repeats its whole batch after a 503', 'outage', BATCH, ['bank.example (retry after failure)']],
     ['passes if it repeats only the call that got a 503', 'outage', forEachBill(CHARGE + MARK), []],
-    ['repeats a call whose next write was lost', 'lost-commit', forEachBill(CHARGE + MARK), ['bank.example (retry after failure)']],
+    [
+      'repeats a call if the write after the call was lost',
+      'lost-commit',
+      forEachBill(CHARGE + MARK),
+      ['bank.example (retry after failure)'],
+    ],
   ])('%s', async (_, fault, job, expected) => {
     const files = { 'server.cjs': serverWith(job), 'schema.sql': SCHEMA };
     const { findings, gaps, left, places } = await searchWithSkipping(
@@ -49,7 +54,7 @@ describe.skipIf(cannotSkip)('a periodic job', { timeout: 400_000 }, () => {
     expect(places?.map(({ state }) => state)).toContain(expected.length > 0 ? 'race' : 'tried');
   });
 
-  it('is tested although it handles its seeded rows while the idle services are observed', async () => {
+  it('is tested even if it already processes the seed rows while the idle services are observed', async () => {
     const server = `${service('')}${BANK} (async () => { for (;;) { await sleep(10_000); try { ${BATCH} } catch {} } })();`;
     const files = { 'server.cjs': server, 'schema.sql': `${SCHEMA} INSERT INTO bills (due) VALUES (now()), (now());` };
     const { findings } = await searchWithSkipping(files, { nodes: 1 }, { interruptions: ['periodic-outage'], only: 'periodic' });
@@ -58,7 +63,7 @@ describe.skipIf(cannotSkip)('a periodic job', { timeout: 400_000 }, () => {
     ]);
   });
 
-  it('is listed as not compared if there is only one instance, and a misspelt service is not reported as fixed', async () => {
+  it('is listed under "Not tested" if there is only one instance, and a misspelt service is not reported as fixed', async () => {
     const files = { 'server.cjs': serverWith(forEachBill(CHARGE + MARK)), 'schema.sql': SCHEMA };
     const options = { interruptions: ['periodic'], only: 'periodic:nosuch:bank.example' };
     const { notTested, gaps } = await searchWithSkipping(files, { nodes: 1 }, options);

@@ -48,7 +48,7 @@ export function faultsAsked<Kind extends string>(text: string | undefined, kinds
   if (text === 'none') return [];
   return text.split(',').map((kind) => {
     if (['all', 'none'].includes(kind))
-      throw usageError(`--faults cannot combine ${JSON.stringify(kind)} with other kinds: give it alone`, { kind });
+      throw usageError(`--faults cannot combine ${JSON.stringify(kind)} with other kinds: use it on its own`, { kind });
     const found = kinds.find((name) => name === kind.trim());
     if (found === undefined)
       throw usageError(`--faults does not know ${JSON.stringify(kind)}; ${suggestion(kind, ['all', 'none', ...kinds], Infinity)}`, {

@@ -76,7 +76,7 @@ describe('lightcone simulate', () => {
     ['validate etdc', 'there is no target "etdc"; did you mean etcd?'],
     ['simulate raft --mutant double-vot', 'raft has no mutant "double-vot"; did you mean double-vote? (--mutant list names all'],
     ['simulate raft --faults partitions', '--faults does not know "partitions"; did you mean partition?'],
-    ['simulate raft --faults none,partition', '--faults cannot combine "none" with other kinds: give it alone'],
+    ['simulate raft --faults none,partition', '--faults cannot combine "none" with other kinds: use it on its own'],
     ['simulate raft --until soon', '--until takes a time such as 90s or 10m, `violation` or `covered`, not "soon"'],
     ['simulate raft --seed 4294967290 --seeds 7', '--seeds 7 from --seed 4294967290 on go beyond the last seed, 4294967295: take fewer'],
     ['simulate raft --explore --faults none', '--explore and --faults do not go together: leave one out'],

@@ -130,7 +130,7 @@ export interface PeriodicSchedule {
   readonly isPolled?: true;
   /** Only the first instance of each service runs. */
   readonly hasOneInstance?: true;
-  /** The fault that hits the target step. */
+  /** The fault to inject at the target step (`aim`). */
   readonly fault?: RetrySchedule['fault'];
   /** Replaces `aim` in an undisturbed run: the services are observed for this long after `travelMs`. */
   readonly watchMs?: number;

@@ -16,7 +16,7 @@ import { hasEffect, type ServiceStep } from '../steps/index.ts';
 import { hasKeys, isEmbedded } from '../stores/index.ts';
 import type { CallFault, Fault, FaultCause, FaultSearch, Trial } from './fault.ts';
 
-/** The fault has hit a call or a periodic job. */
+/** A trial in which a fault was injected into a call or a periodic job. */
 export type InterruptedTrial = Trial<RetrySchedule | PeriodicSchedule>;
 
 export interface Interruption extends Omit<Fault, 'isIn'> {

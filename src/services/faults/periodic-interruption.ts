@@ -7,7 +7,7 @@ import type { Interruption } from './interruption.ts';
 import { approachJob, findPeriodicJobs, JOB_MS, MINUTE_MS, waitForStep } from './periodic-jobs.ts';
 import { holdUntilTakeover } from './takeover.ts';
 
-/** The first and the second item of a batch. A failure at the second item shows whether the whole batch is retried. */
+/** Two steps cover the first two items of a batch. A failure at the second item shows whether the whole batch is retried. */
 const MOST_STEPS_PER_JOB = 2;
 
 const isCallWithEffect = (step: ServiceStep): boolean => step.kind === 'call' && hasEffect(step);
@@ -28,7 +28,7 @@ export const inPeriodicJobs = (fault: Interruption): CallFault<PeriodicSchedule>
     if (found === null) return;
     for (const { newSteps, path, experimentWith } of found.jobs) {
       if (fault.needs.ability === 'fail' && !newSteps.some(isCallWithEffect)) continue;
-      // Occurrences count from the approach to the job, so they are known only for new statements.
+      // `approachJob` resets the occurrence counters, so occurrences are known only for statements that this job is the first to send.
       const targets = [...fault.stepsIn(path, found.day, search)].filter((step) =>
         newSteps.some(({ signature }) => signature === step.signature),
       );

@@ -12,11 +12,14 @@ import type { FaultSearch, Trial } from './fault.ts';
 
 export const MINUTE_MS = 60_000;
 const DAY_MS = (24 * 60 + 10) * MINUTE_MS;
-/** Fine steps begin this long before the job. Coarse steps see a job up to 5 min late, and a fixed time of day is nearer in later runs. */
+/**
+ * Fine clock steps begin this long before the job. The margin is needed because coarse steps detect a job up to 5 min late,
+ * and because later runs start closer to a job that is scheduled for a fixed time of day.
+ */
 const APPROACH_MS = 10 * MINUTE_MS;
 /** Long enough for an hourly job that was just missed to run again. */
 const LONGEST_WATCH_MS = APPROACH_MS + 65 * MINUTE_MS;
-/** How long the instances get to finish the job. This time plus the hold is not a multiple of any common timer period. */
+/** How long the instances get to finish the job. Together with the hold time, this is not a multiple of any common timer period. */
 export const JOB_MS = 9500;
 const MOST_JOBS = 6;
 
@@ -38,8 +41,8 @@ const canBeDuplicated = (step: ServiceStep): boolean =>
   hasEffect(step) && (step.kind === 'call' || step.accesses.some(({ action }) => action !== 'delete'));
 
 /**
- * Returns the steps of the day without polls and heartbeats. A job that fired while the idle services were observed was also learnt as
- * routine. So a routine statement is left out only if an instance repeats it within the first minute, and still sends it later in the day.
+ * Returns the steps of the day without polls and heartbeats. A job that fired while the idle services were observed is also classified as
+ * routine. So a routine statement is dropped only if an instance repeats it in the first minute and still sends it after half the day.
  */
 function workIn(day: Outcome, search: FaultSearch): readonly ServiceStep[] {
   const isFrequent = (steps: readonly ServiceStep[]): boolean => {
@@ -48,11 +51,11 @@ function workIn(day: Outcome, search: FaultSearch): readonly ServiceStep[] {
   };
   const byInstance = groupBy(day.steps, ({ node, signature }) => `${node} ${signature}`);
   const frequent = new Set([...byInstance.values()].filter(isFrequent).map(([step]) => step?.signature));
-  const unusual = new Set(search.stepsOf(day));
-  return day.steps.filter((step) => unusual.has(step) || !frequent.has(step.signature));
+  const nonRoutine = new Set(search.stepsOf(day));
+  return day.steps.filter((step) => nonRoutine.has(step) || !frequent.has(step.signature));
 }
 
-/** Returns a job for each moment at which a service begins new work. `steps` are the steps of `all` that are not routine. */
+/** Returns a job for each moment at which a service begins new work. `steps` is `all` without polls and heartbeats. */
 function jobsIn(day: Experiment, all: readonly ServiceStep[], steps: readonly ServiceStep[]): readonly PeriodicJob[] {
   const groups: ServiceStep[][] = [];
   for (const step of steps.filter(({ occurrence }) => occurrence === 0))
@@ -70,7 +73,7 @@ function jobsIn(day: Experiment, all: readonly ServiceStep[], steps: readonly Se
   });
 }
 
-/** Lets a day pass, and returns the jobs to test. Returns null if the search needs no more experiments. */
+/** Advances the clock by a day, and returns the jobs to test. Returns null if the search needs no more experiments. */
 export function* findPeriodicJobs(search: FaultSearch): Work<{ readonly day: Trial; readonly jobs: readonly PeriodicJob[] } | null> {
   const experiment: Experiment = { ...search.afterAllOperations(), schedule: { kind: 'periodic', travelMs: DAY_MS } };
   const day = yield* search.attempt(experiment);
@@ -91,7 +94,7 @@ export async function approachJob(stage: Stage, travelMs: number): Promise<void>
   stage.beginGroup();
 }
 
-/** Lets time pass until the job sends the target step, and applies `effect` to that step. Returns null if the step never comes. */
+/** Advances the clock until the job sends the target step, and applies `effect` to that step. Returns null if the step never comes. */
 export async function waitForStep(stage: Stage, aim: Aim, effect: StepEffect): Promise<Outcome['hit']> {
   let hit: Outcome['hit'] = null;
   stage.control.arm(aim, effect, (step) => {

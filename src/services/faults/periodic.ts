@@ -11,7 +11,7 @@ import { approachJob, findPeriodicJobs, formatDuration, JOB_MS, type PeriodicJob
 const isEmptyPollFor = ([first]: readonly ServiceStep[], { isEmpty, idleSignature, atUs }: ServiceStep): boolean =>
   isEmpty && idleSignature === first?.idleSignature && atUs < (first?.atUs ?? 0);
 
-/** Returns no experiments if only services with a single instance take part in the job. */
+/** Returns the experiments for a job. The list is empty if no service with several instances has an effect or takes a lock in the job. */
 function experimentsFor({ newSteps, experimentWith }: PeriodicJob, day: Outcome): readonly Experiment[] {
   const stepsByService = groupBy(day.steps, serviceOf);
   const isReplicated = (step: ServiceStep): boolean => stepsByService.get(serviceOf(step))?.some(({ node }) => node !== step.node) === true;
@@ -37,7 +37,7 @@ export const periodic: CallFault<PeriodicSchedule> = {
   *cases(search) {
     const found = yield* findPeriodicJobs(search);
     if (found?.jobs.length && !search.hasSeveralInstances)
-      search.addLimit('whether each instance runs the periodic jobs: set `nodes` to 2, also in place of several worker processes');
+      search.addLimit('whether each instance runs the periodic jobs: set `nodes` to 2, even if a service runs several worker processes');
     for (const experiment of found?.jobs.flatMap((job) => experimentsFor(job, found.day.outcome)) ?? []) yield* search.attempt(experiment);
   },
   async run(stage, _, { travelMs, aim, isPolled, hasOneInstance, watchMs }) {

@@ -55,7 +55,7 @@ function explain({ kind, party, other, first, harmful, subjects, objection }: Di
     'retry after failure': `${operation} starts over after a failure of ${earlier}, and repeats what had already reached ${later}.`,
     'retried transaction': `${operation} retries a failed transaction, but the rollback has not undone what had reached ${later}.`,
     'job on each instance': `Each instance of ${operation} has its own timer for the job, and nothing limits the job to a single instance.`,
-    'overlapping runs': `The job of ${operation} runs again while a slow run is still at work, because its lock has expired or it has no lock.`,
+    'overlapping runs': `The job of ${operation} starts again before its previous run ends, because its lock has expired or is missing.`,
     'repeated delivery': `${operation} does not recognise a request that is delivered again.`,
   };
   const watch = party.path.find(({ peer, kind, writes }) => hasKeys(peer) && kind === 'lock' && writes.length === 0);

@@ -87,7 +87,7 @@ function partyOf(survey: Survey, solo: Trial, evidence: Trial): Party {
   };
   return {
     operation: solo.experiment.calls[0]?.operation ?? labelOfExperiment(solo.experiment),
-    // The steps of a periodic job may have been learnt as routine.
+    // Keep all steps of a periodic job: `stepsOf` may drop them as routine background activity.
     path: (solo.experiment.calls.length === 0 ? solo.outcome.steps : survey.stepsOf(solo.outcome)).map(withLine),
   };
 }

@@ -66,8 +66,8 @@ export class Effects {
   /** What the group has stored and sent. */
   factsOf({ experiment, outcome }: Pick<Trial, 'outcome'> & Partial<Trial>, isDisturbed = false, excuses = new Excuses()): readonly Fact[] {
     const stored = factsOfChanges(outcome.changes, outcome.durationMs, excuses);
-    const testsIdleWork = experiment !== undefined && faultOf(experiment)?.effect === 'waits';
-    return this.exclusions.apply([...stored, ...factsOfCalls(outcome, isDisturbed, excuses)], excuses, outcome.steps, testsIdleWork);
+    const isPeriodic = experiment !== undefined && faultOf(experiment)?.effect === 'waits';
+    return this.exclusions.apply([...stored, ...factsOfCalls(outcome, isDisturbed, excuses)], excuses, outcome.steps, isPeriodic);
   }
 
   /** Whether the group has had effects, and `ignore` or idle work leaves all of them out. */

@@ -92,7 +92,7 @@ export class Exclusions {
     return filters.some((filter) => selects(filter, fact) && !idle.some((other) => selects(filter, other)));
   }
 
-  /** `keepsIdleWork` is for experiments that test the idle work itself. */
+  /** With `keepsIdleWork`, data that idle services also write is not excluded. Experiments on periodic jobs compare that data. */
   apply(facts: readonly Fact[], excuses = new Excuses(), steps: readonly ServiceStep[] = [], keepsIdleWork = false): readonly Fact[] {
     const withPolls = [...steps, ...this.polls];
     const withJobs = facts.flatMap((fact) => withoutQueueState(fact, excuses, withPolls));

@@ -25,7 +25,7 @@ const HOUR_MS = 60 * MINUTE_MS;
  */
 export type Coarseness = 'fine' | 'by-minute' | 'coarse';
 
-/** The answer of a Redis script does not show whether the script has renewed a lease. */
+/** Any Redis script may be a heartbeat, because its reply does not show whether it renewed a lease. */
 const mayBeHeartbeat = (step: ServiceStep): boolean => hasEffect(step) || step.kind === 'script';
 
 const timeToGrid = (dateMs: number, gridMs: number): number => gridMs - ((dateMs - GRID_OFFSET_MS + 1) % gridMs) + 1;

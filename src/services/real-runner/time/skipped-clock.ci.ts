@@ -110,7 +110,7 @@ describe.skipIf((await whyNoSkipping()) !== null)('the skipped clock (needs Linu
 
   it('wakes children before their parents if one step passes all their deadlines', async () => {
     const { runWithGrain } = await openClock();
-    // `read` waits within the shell itself, on a pipe that stays open.
+    // `read` is a shell builtin, so it starts no child process. It blocks on a pipe that stays open.
     const script = 'exec 3<&0; ( (read -t 300 <&3; echo a) & read -t 200 <&3; echo b; wait) & read -t 100; echo c; wait';
     expect(await runWithGrain(400_000, 'bash', '-c', script)).toBe('a\nb\nc\n');
   });

@@ -34,7 +34,7 @@ export class SkippedClock {
   onStep = (_ms: number): void => undefined;
   #supervisor: { readonly child: ChildProcessWithoutNullStreams; readonly ended: Promise<unknown> } | null = null;
   #onDone = (): void => undefined;
-  /** The latest step has woken only the servers. */
+  /** True if the latest step woke only the database servers, so the services still need the "wake" command. */
   #areServicesAsleep = false;
   #latestCommand = Promise.resolve();
 
