@@ -15,6 +15,7 @@ const FENCED = `const won = await sql('UPDATE jobs SET is_done = true WHERE id =
   if (won.length > 0) await sql('INSERT INTO pages VALUES ($1)', [job.id]);`;
 const RENEWED = `const timer = setInterval(() => sql("UPDATE jobs SET until = now() + '3 s' WHERE id = $1", [job.id]), 1000);
   await bank('render'); ${FINISH} clearInterval(timer);`;
+const ON_EACH_INSTANCE = { only: 'periodic', interruptions: ['periodic'] };
 const filesOf = (server: string, schema = JOBS) => ({ 'server.cjs': server, 'schema.sql': schema });
 
 describe.skipIf(cannotSkip)('with skipped time', { timeout: 400_000 }, () => {
@@ -99,14 +100,14 @@ describe.skipIf(cannotSkip)('with skipped time', { timeout: 400_000 }, () => {
     const server = `${ENQUEUE} setInterval(async () => { const client = await pool.connect();
       if ((await client.query('SELECT pg_try_advisory_lock(1) AS won')).rows[0].won) await bank('bills');
       await client.query('SELECT pg_advisory_unlock_all()'); client.release(); }, 3_600_000);`;
-    const { findings } = await searchWithSkipping(filesOf(server), {}, { only: 'periodic' });
+    const { findings } = await searchWithSkipping(filesOf(server), {}, ON_EACH_INSTANCE);
     expect(findings.map(({ name }) => name.replace(/:[^:]+:/, ':'))).toEqual(['periodic:bank.example']);
   });
 
   it('a daily job is reported if its scheduler wakes each minute to check the time of day', async () => {
     const server = `${ENQUEUE} (async () => { for (;;) { const nextMs = (Math.floor(Date.now() / 60_000) + 1) * 60_000;
       await sleep(nextMs + 5 - Date.now()); if (new Date(nextMs).toISOString().includes('T02:17')) await bank('bills'); } })();`;
-    const { findings } = await searchWithSkipping(filesOf(server), {}, { only: 'periodic' });
+    const { findings } = await searchWithSkipping(filesOf(server), {}, ON_EACH_INSTANCE);
     expect(findings.map(({ name }) => name.replace(/:[^:]+:/, ':'))).toEqual(['periodic:bank.example']);
   });
 
@@ -115,7 +116,7 @@ describe.skipIf(cannotSkip)('with skipped time', { timeout: 400_000 }, () => {
     const server = `${ENQUEUE} (async () => { const [{ n }] = await sql("SELECT nextval('starts')::int AS n");
       for (;;) { await sleep(10_000 - ((Date.now() + 5000 * n) % 10_000));
         if ((await sql('SELECT id FROM jobs WHERE due <= now()')).length > 0) { await bank('bills'); await sql('DELETE FROM jobs'); } } })();`;
-    const { findings } = await searchWithSkipping(filesOf(server, schema), {}, { only: 'periodic' });
+    const { findings } = await searchWithSkipping(filesOf(server, schema), {}, ON_EACH_INSTANCE);
     expect(findings.map(({ name }) => name.replace(/:[^:]+:/, ':'))).toEqual(['periodic:bank.example']);
   });
 

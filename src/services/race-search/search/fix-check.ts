@@ -121,8 +121,9 @@ export class FixCheck {
     const { profiles, failures, runner } = this.#survey;
     const failing = operations.find((operation) => !profiles.has(operation));
     if (failing !== undefined) return `${failing} never succeeded (${failures.get(failing) ?? 'it does not replay'})`;
-    const service = namesPeriodicWork(kind) ? name.split(':')[1] : undefined;
-    if (service !== undefined && !runner.instanceNames.some((instance) => `${instance}-`.startsWith(`${service}-`)))
+    // The instances of a program without `services` are not named after their service, which is called "default".
+    const [, service = 'default'] = namesPeriodicWork(kind) ? name.split(':') : [];
+    if (service !== 'default' && !runner.instanceNames.some((instance) => `${instance}-`.startsWith(`${service}-`)))
       return `the program has no service ${JSON.stringify(service)}`;
     const label = this.#label;
     const ifIntended = `If that is intended, ask for ${namesPeriodicWork(kind) ? kind : `${kind === 'error' ? 'race' : kind}:${label}`}`;
