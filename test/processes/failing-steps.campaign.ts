@@ -77,6 +77,15 @@ require('node:http').createServer(async (_, response) => { await client.withSess
     expect((await Promise.all(results)).map(verdictOf)).toEqual([REPEATED, []]);
   });
 
+  it('a notification that is sent twice is listed for review beside a finding about its loss', async () => {
+    const server = service(`if ((await sql('UPDATE stock SET amount = 0 WHERE amount > 0 RETURNING 1')).length > 0)
+      await bank('notifications', { signal: AbortSignal.timeout(5000) }).catch(() => bank('notifications'));`);
+    const files = { 'server.cjs': server + BANK, 'schema.sql': STOCK };
+    const { findings, review = [] } = await searchWithSkipping(files, { nodes: 1 }, { interruptions: ['kill', 'timeout'] });
+    const names = [...findings, ...review].map(({ name }) => name).filter((name) => name.startsWith('retry'));
+    expect(names).toEqual(['retry:buy:bank.example', 'retry:buy:bank.example:repeated-notification']);
+  });
+
   it('after status 503, an effect that is repeated is a finding, and an effect that is missing goes to review', async () => {
     const repeats = service(`for (;;) try { await sql('${TAKE}'); ${CHARGE} break; } catch { await sleep(30_000 / 10); }`);
     const swallows = service(`await sql('${TAKE}'); await bank('charges').catch(() => {});`);

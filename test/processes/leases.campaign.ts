@@ -120,6 +120,13 @@ describe.skipIf(cannotSkip)('with skipped time', { timeout: 400_000 }, () => {
     expect(findings.map(({ name }) => name.replace(/:[^:]+:/, ':'))).toEqual(['periodic:bank.example']);
   });
 
+  it('a job that two workers claim gets the right cause even if the workers always poll at the same moment', async () => {
+    const server = `${ENQUEUE} (async () => { for (;;) { await sleep(2000 - (Date.now() % 2000));
+      for (const job of await sql('SELECT id FROM jobs WHERE NOT is_done')) { ${FINISH} } } })();`;
+    const result = await searchWithSkipping(filesOf(server), {}, { interruptions: [] });
+    expect(verdictOf(result)).toEqual(['race:buy+buy:pages (job claimed twice)']);
+  });
+
   it('a blocking Redis command is answered before the timeout of its socket, even in long clock steps', async () => {
     const popper = `import os, socket, urllib.parse
 url = urllib.parse.urlparse(os.environ['REDIS_URL'])

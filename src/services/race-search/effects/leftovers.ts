@@ -140,8 +140,13 @@ export function excusedLines({ extra, missing, expected }: Difference, circumsta
   const lines = [...extra, ...missing];
   const isOfPage = ({ fact }: Line): boolean => fact.kind === 'inserted' && pageTables.has(fact.place);
   if (hasRefusal && lines.length > 0 && lines.every(isOfPage) && excuses.allows('page-row')) return new Set(lines);
+  // A job that marks its row as failed has not lost that row. A client's retry, however, has to produce the usual row.
+  const isMarkedAsFailed = ({ fact }: Line): boolean =>
+    fact.kind === 'inserted' && extra.some((line) => line.fact.title === fact.title && isGivenUp(line, successes));
+  const mayGiveUp = isDisturbed && !isRetried && !hasRefusal;
   return new Set([
     ...missing.filter((line) => isCached(line) && !isReplaced(line) && mayBeMissing(line)),
+    ...missing.filter((line) => mayGiveUp && isMarkedAsFailed(line) && excuses.allows('given-up-row')),
     ...extra.filter(
       (line) =>
         (isEvicted(line) && mayBeMissing(line)) ||

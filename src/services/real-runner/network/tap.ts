@@ -12,6 +12,7 @@ import type { ServiceStep } from '../../steps/index.ts';
 import { isHousekeeping, rulesOf, type StepContent } from '../../stores/index.ts';
 import type { ServiceRequest } from '../../wire/index.ts';
 import type { Sources, StepOrigin } from '../sources/sources.ts';
+import { PollTurns } from './poll-turns.ts';
 import { isWorthHolding, Routine } from './routine.ts';
 import { Successions } from './successions.ts';
 
@@ -105,6 +106,7 @@ export class Tap {
   /** The `idleTransactions` that have not ended in time. */
   readonly leakedTransactions = new Map<string, string>();
   readonly links = new Set<Link>();
+  readonly pollTurns = new PollTurns();
   onStep = (_step: ServiceStep): void => undefined;
   /** The number of outside calls that are only partly received. The kernel may delay the remaining bytes in real time. */
   incompleteCallCount = 0;
@@ -274,6 +276,8 @@ export class Tap {
     const isPoll = isBackground && opensWork && isWorthHolding(poll);
     const queue = paused ?? (isPoll ? this.#heldPolls : null);
     if (queue !== null) await this.#hold(link, owner, queue);
+    if (isPoll && poll?.step.kind === 'read' && this.pollTurns.isEnabled)
+      await this.#delay(link, this.pollTurns.take(service, node, request.statement));
     const effect = this.control.effectOnRequest({ service, node, isBackground }, link.peer, request);
     if (effect === 'hold') await this.#hold(link, owner);
     [link.askedMs, link.askedActivity] = [performance.now(), this.routine.activity];
@@ -309,7 +313,7 @@ export class Tap {
     const effect = this.control.effectOn(this.#add(link, owner, { ...content, sentAt }, opensWork));
     if (effect === 'hold') await this.#hold(link, owner);
     if (isFailure(effect)) this.#failingCommit = { link, failure: effect };
-    if (effect === null && this.control.answerDelayMs > 0) await this.#delay(link);
+    if (effect === null && this.control.answerDelayMs > 0) await this.#delay(link, sleep(this.control.answerDelayMs));
     // A process that saw its connection break would still answer its client with status 500.
     if (effect === 'kill') await link.instance.stop();
     return effect !== 'kill' && effect !== 'reset';
@@ -328,6 +332,7 @@ export class Tap {
     const [{ instance }, isBackground] = [link, owner === null];
     const step = this.control.record({ service: instance.service, node: instance.id, isBackground, ...owner }, content);
     this.routine.note(instance.service, step, opensWork, link.askedActivity);
+    this.pollTurns.note(step, this.routine.hasStep(step));
     if (this.isStarting) this.#startMs = this.#nowMs();
     instance.isUsed ||= !this.isStarting && !this.routine.hasStep(step);
     if (isBackground && step.writes.length > 0) instance.backgroundWrites.add(step.idleSignature ?? step.signature);
@@ -338,9 +343,9 @@ export class Tap {
     return step;
   }
 
-  async #delay(link: Link): Promise<void> {
+  async #delay(link: Link, wait: Promise<void>): Promise<void> {
     link.isDelayed = true;
-    await sleep(this.control.answerDelayMs);
+    await wait;
     link.isDelayed = false;
   }
 

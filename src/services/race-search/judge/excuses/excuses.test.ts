@@ -938,3 +938,8 @@ it('a flow that takes the next free name has checked again', () => {
   const [home, other] = [insert('sites', { slug: 'home' }), insert('sites', { slug: 'home1' })];
   expect(judge({ flow: ['checkSlug'], once: does(home), twice: refusing(home), actual: does(home, other) })).toEqual(['checked-again']);
 });
+
+it('a row that an interrupted job marks as failed goes to review, and is not reported as missing', () => {
+  const [once, actual] = ['done', 'failed'].map((status) => does(insert('exports', { status }))) as [Run, Run];
+  expect(judge({ schedule: 'stall', once, actual })).toEqual(['given-up-row']);
+});
