@@ -274,10 +274,13 @@ describe('the options for a program with operations', () => {
     [
       '',
       undefined,
-      ['kill', 'reset', 'stall', 'timeout', 'outage', 'serialization-failure', 'lost-commit', 'stalled-overlap', 'periodic'],
-      /^partitions/,
+      [
+        ...['kill', 'reset', 'stall', 'timeout', 'outage', 'serialization-failure', 'lost-commit', 'stalled-overlap', 'periodic'],
+        ...['periodic-stall', 'periodic-outage', 'periodic-serialization-failure', 'periodic-lost-commit'],
+      ],
+      /^database timeouts, partitions/,
     ],
-    ['', ['restart', 'partition'], ['kill', 'stall', 'timeout', 'stalled-overlap'], /has: partition$/],
+    ['', ['restart', 'partition'], ['kill', 'stall', 'timeout', 'stalled-overlap', 'periodic-stall'], /has: partition$/],
     ['--faults reset', ['kill'], ['reset'], /^$/],
     ['--faults none', undefined, [], /^$/],
   ] as const)('turns "%s" and the faults %j into interruptions', (options, faults, interruptions, notTested) => {
