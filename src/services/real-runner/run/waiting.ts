@@ -193,7 +193,7 @@ export class Waiting {
   /** Lets the time pass, and then waits for rest. Resolves with true if `isOver` has ended that early. */
   async sleep(ms: number, isOver?: () => boolean, coarseness: Coarseness = 'fine'): Promise<boolean> {
     const { clock, tap } = this.#deployment;
-    const [startMs, realStartMs, pace] = [clock.nowMs, performance.now(), new Pace(coarseness)];
+    const [startMs, realStartMs, pace] = [clock.nowMs, performance.now(), new Pace(coarseness, (step) => tap.routine.hasStep(step))];
     const tickMs = isOver === undefined ? 10 * LONGEST_TICK_MS : LONGEST_TICK_MS / 4;
     for (let leftMs = ms - this.quietMs, steppedMs = realStartMs; leftMs > 0; leftMs = startMs + ms - this.quietMs - clock.nowMs) {
       if (isOver?.() === true) await this.rest();

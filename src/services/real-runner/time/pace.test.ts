@@ -34,6 +34,11 @@ it('a Redis script counts as a heartbeat even if it answers 0, as the renewal sc
   expect(longestStepIn(datesOf(new Pace('fine'), HOUR_MS, 40_000, { ...heartbeat, kind: 'script', isEmpty: true }))).toBe(10_000);
 });
 
+it('a Redis script that polls an empty queue does not slow a wait down', () => {
+  const poll = { ...heartbeat, kind: 'script', isEmpty: true } as const;
+  expect(longestStepIn(datesOf(new Pace('fine', () => true), HOUR_MS, 5000, poll))).toBe(60_000);
+});
+
 it('a coarse day ignores heartbeats, and stops at every fifth minute and at the last minute of each hour', () => {
   const dates = datesOf(new Pace('coarse'), 24 * HOUR_MS, 10_000);
   const late = dates.filter((date) => date > START_MS + HOUR_MS);

@@ -25,9 +25,6 @@ const HOUR_MS = 60 * MINUTE_MS;
  */
 export type Coarseness = 'fine' | 'by-minute' | 'coarse';
 
-/** Any Redis script may be a heartbeat, because its reply does not show whether it renewed a lease. */
-const mayBeHeartbeat = (step: ServiceStep): boolean => hasEffect(step) || step.kind === 'script';
-
 const timeToGrid = (dateMs: number, gridMs: number): number => gridMs - ((dateMs - GRID_OFFSET_MS + 1) % gridMs) + 1;
 
 export class Pace {
@@ -35,9 +32,12 @@ export class Pace {
   /** The latest time and shortest period of each write, by instance and statement. The times count from the start of the wait. */
   readonly #writes = new Map<string, { readonly atMs: number; readonly periodMs: number }>();
   #seenCount: number | undefined;
+  readonly #mayBeHeartbeat: (step: ServiceStep) => boolean;
 
-  constructor(coarseness: Coarseness) {
+  /** The reply of a Redis script does not show whether it renewed a lease. So a script counts as a heartbeat, unless it is an idle poll. */
+  constructor(coarseness: Coarseness, isRoutine = (_step: ServiceStep): boolean => false) {
     this.#coarseness = coarseness;
+    this.#mayBeHeartbeat = (step) => hasEffect(step) || (step.kind === 'script' && !isRoutine(step));
   }
 
   /** Switches a `by-minute` wait to the faster `coarse` steps. */
@@ -46,7 +46,7 @@ export class Pace {
   }
 
   #shortestHeartbeatMs(steps: readonly ServiceStep[], elapsedMs: number): number {
-    for (const { node, signature } of steps.slice(this.#seenCount ?? steps.length).filter(mayBeHeartbeat)) {
+    for (const { node, signature } of steps.slice(this.#seenCount ?? steps.length).filter(this.#mayBeHeartbeat)) {
       const { atMs = Number.NEGATIVE_INFINITY, periodMs = Number.POSITIVE_INFINITY } = this.#writes.get(`${node} ${signature}`) ?? {};
       const pauseMs = elapsedMs - atMs;
       this.#writes.set(`${node} ${signature}`, {
