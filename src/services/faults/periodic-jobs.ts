@@ -26,7 +26,7 @@ const MOST_JOBS = 6;
 export interface PeriodicJob {
   /** The steps that no service had sent before this job. */
   readonly newSteps: readonly ServiceStep[];
-  /** All steps around the job's first write, without routine steps other than commits. */
+  /** The steps within `JOB_MS` of the job's first write. Polls and heartbeats are left out, but commits are kept. */
   readonly path: readonly ServiceStep[];
   /** Builds the experiment that reaches this job. */
   experimentWith(more: Partial<PeriodicSchedule>): Experiment;

@@ -16,7 +16,7 @@ interface Turn {
 
 export class PollTurns {
   isEnabled = false;
-  /** By service and statement. */
+  /** The instance that may currently poll, keyed by the service and the poll's statement. */
   readonly #turns = new Map<string, Turn>();
 
   /** Resolves when no other instance is between this poll and the claim of the job that the poll has found. */
