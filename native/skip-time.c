@@ -164,9 +164,11 @@ static enum { NOTHING, STOPS, INPUT } serve(int input, int64_t limit) {
 
 /* Waits briefly for all threads to sleep. Returns their total CPU time, or -1 if they stay busy. */
 static int64_t wait_until_idle(void) {
-  int64_t start = now(), cpu_time = -1;
+  int64_t start = now(), latest_stop = start, cpu_time = -1;
+  // A thread usually stops just before it sleeps, so the checks are frequent after a stop, and then become rarer.
   while (cpu_time < 0 && now() < start + LONGEST_IDLE_WAIT)
-    if (serve(-1, MS / 20 + (now() - start) / 8) == NOTHING) cpu_time = cpu_time_if_idle();
+    if (serve(-1, MS / 50 + (now() - latest_stop) / 8) == NOTHING) cpu_time = cpu_time_if_idle();
+    else latest_stop = now();
   return cpu_time;
 }
 
@@ -242,6 +244,8 @@ static int supervise(void) {
   sigaddset(&set, JOIN_SIGNAL);
   sigprocmask(SIG_BLOCK, &set, NULL);
   signal(SIGPIPE, SIG_IGN);
+  // By default, the kernel prolongs each short wait of `serve` by 50 microseconds.
+  prctl(PR_SET_TIMERSLACK, 1000, 0, 0, 0);
   signals = signalfd(-1, &set, SFD_NONBLOCK);
   while (serve(0, 60 * SECOND) != INPUT || handle_command()) continue;
   min_depth_to_wake = 0;
