@@ -76,7 +76,8 @@ export class DatabaseProxy {
       work();
       if (!this.#reader.isReadable) throw new Error('the decoder has failed');
       this.#link.isAwaiting = this.#awaitsInterim || this.#pending[0]?.isAnsweredAtOnce === true;
-      this.#link.waitsForWork = this.#pending[0]?.isAnsweredAtOnce === false && this.#pending[0].request?.kind === 'job';
+      const blocking = this.#pending[0]?.isAnsweredAtOnce === false ? this.#pending[0].request : undefined;
+      this.#link.blockingPoll = blocking?.kind === 'job' ? blocking.statement : undefined;
     } catch {
       this.#tap.unreadable.add(this.#link.peer);
       this.#close();

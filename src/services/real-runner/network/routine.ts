@@ -43,6 +43,8 @@ export interface LearntRoutine {
   readonly signatures: Set<string>;
   /** By service and statement. */
   readonly polls: Map<string, Poll>;
+  /** By service and statement: the blocking commands with which idle workers wait for jobs. */
+  readonly blockingPolls: Set<string>;
   /** By operation and statement: the chance that a poll comes during the operation's requests as early and as often as it did. */
   readonly chances: Map<string, { readonly chance: number; readonly phase: number; readonly count: number }>;
 }
@@ -67,7 +69,7 @@ export class Routine {
   isLearning = false;
   /** Counts the steps that are not routine. */
   activity = 0;
-  readonly learnt: LearntRoutine = { signatures: new Set(), polls: new Map(), chances: new Map() };
+  readonly learnt: LearntRoutine = { signatures: new Set(), polls: new Map(), blockingPolls: new Set(), chances: new Map() };
   /** Polls that are so frequent that they come with each request of an operation, which may also send them itself. */
   readonly doubtful = new Set<string>();
   /** Polls that may find a job, because their rows were written. Each maps to the instances that have yet to send the poll. */
@@ -97,7 +99,8 @@ export class Routine {
   }
 
   /** Adds what another session has learnt. */
-  adopt({ signatures, polls, chances }: LearntRoutine): void {
+  adopt({ signatures, polls, blockingPolls, chances }: LearntRoutine): void {
+    for (const key of blockingPolls) this.learnt.blockingPolls.add(key);
     for (const signature of signatures) this.learnt.signatures.add(signature);
     for (const [key, known] of chances) if (known.chance < LEAST_CHANCE) this.learnt.chances.set(key, known);
     for (const [key, poll] of polls) {

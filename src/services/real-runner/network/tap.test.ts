@@ -21,3 +21,21 @@ it('an empty poll during the hold of a job does not show that this job has ended
   await held;
   expect(tap.isDrained).toBe(false);
 });
+
+it('a worker that blocks on another list while it starts is not treated as waiting for jobs', async () => {
+  const tap = new Tap();
+  const link = Object.assign(tap.open({ id: 1, service: 'worker' } as TappedInstance, 'redis'), { isAwaiting: false });
+  const poll = (isEmpty: boolean) => {
+    const content = { kind: 'job', statement: 'BRPOP jobs', text: '', isEmpty, reads: ['redis jobs'], writes: [], accesses: [] };
+    return tap.answer(link, { owner: null, isLate: false, sentAt: 0 }, content as unknown as StepContent);
+  };
+  tap.routine.isLearning = true;
+  await poll(true);
+  link.blockingPoll = 'BRPOP jobs';
+  tap.pause();
+  tap.routine.isLearning = false;
+  await poll(false);
+  expect(tap.isDrained).toBe(true);
+  link.blockingPoll = 'BRPOP replies';
+  expect(tap.isDrained).toBe(false);
+});

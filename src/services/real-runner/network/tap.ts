@@ -62,8 +62,8 @@ export interface Link {
   askedMs: number;
   /** The routine's `activity` at its latest request. */
   askedActivity?: number;
-  /** It has sent a blocking command, such as BRPOP. */
-  waitsForWork?: boolean;
+  /** The statement of the blocking command, such as BRPOP, whose answer the link is waiting for. */
+  blockingPoll?: string | undefined;
   /** Its latest request is no background work. */
   isForRequest: boolean;
   /** The number of its requests and answers that are held. */
@@ -135,14 +135,25 @@ export class Tap {
     this.routine = new Routine(nowMs);
   }
 
+  /** A worker that is starting may block on another list than its job queue, as Celery does while it looks for other workers. */
+  #waitsForJob({ instance, blockingPoll }: Link): boolean {
+    return blockingPoll !== undefined && this.routine.learnt.blockingPolls.has(`${instance.service} ${blockingPoll}`);
+  }
+
+  /** Call when the services have been idle for a while. The commands on which they block by then are their waits for jobs. */
+  learnBlockingPolls(): void {
+    for (const { instance, blockingPoll } of this.links)
+      if (blockingPoll !== undefined) this.routine.learnt.blockingPolls.add(`${instance.service} ${blockingPoll}`);
+  }
+
   /** The services that wait at their server for a job. */
   get #blockedServices(): readonly string[] {
-    return [...this.links].flatMap(({ waitsForWork, instance }) => (waitsForWork ? instance.service : []));
+    return [...this.links].flatMap((link) => (this.#waitsForJob(link) ? link.instance.service : []));
   }
 
   /** Whether the workers have no job left. An instance that waits for nothing may still be at its job. */
   get isDrained(): boolean {
-    const waiting = [...this.links].flatMap((link) => (link.waitsForWork || link.isAwaiting || link.holds > 0 ? link.instance : []));
+    const waiting = [...this.links].flatMap((link) => (this.#waitsForJob(link) || link.isAwaiting || link.holds > 0 ? link.instance : []));
     const busy = [...this.links].flatMap(({ instance }) => (waiting.includes(instance) ? [] : instance.service));
     return this.routine.isDrained(this.#blockedServices.filter((service) => !busy.includes(service)));
   }
@@ -214,6 +225,7 @@ export class Tap {
 
   /** Until `resume`, only open transactions go on. */
   pause(): void {
+    if (this.routine.isLearning) this.learnBlockingPolls();
     this.#paused ??= [];
   }
 

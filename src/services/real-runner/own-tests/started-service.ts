@@ -61,7 +61,7 @@ export class StartedService {
   /** Keeps the services from the databases. A worker that waits at its server for a job would take those of the tests. */
   async suspend(): Promise<void> {
     const { deployment, client } = this.#session;
-    const waitsForWork = [...deployment.tap.links].some((link) => link.waitsForWork === true && link.instance !== client);
+    const waitsForWork = [...deployment.tap.links].some((link) => link.blockingPoll !== undefined && link.instance !== client);
     if (this.#mustStopForTests || waitsForWork) await this.stop();
     else deployment.tap.suspend(deployment.instances);
   }

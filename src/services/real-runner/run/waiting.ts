@@ -143,8 +143,10 @@ export class Waiting {
         maySkip && silentMs >= SILENCE_BEFORE_SKIP_MS && tap.awaitingLinks.length === 0
           ? await this.#skip(Math.min(1000, limitMs - idleMs), LONGEST_TICK_MS)
           : await this.#tick(isEndless ? SILENCE_BEFORE_SKIP_MS : Math.min(LONGEST_TICK_MS, 1 + idleMs / 4));
-      const isActive = (isEndless && !maySkip) || condition() || tap.routine.activity !== activity || this.isComputing;
-      silentMs = isActive ? 0 : silentMs + passedMs;
+      const hasProgress = (isEndless && !maySkip) || condition() || tap.routine.activity !== activity;
+      const isActive = hasProgress || this.isComputing;
+      // Once skipping has begun, the computing of polls and timers does not restart the silence.
+      silentMs = hasProgress || (isActive && silentMs < SILENCE_BEFORE_SKIP_MS) ? 0 : silentMs + passedMs;
       if (isActive || isEndless) continue;
       const isLocked = tap.awaitingLinks.length > 0 && (await this.#waitsForLocks());
       if (isLocked || tap.awaitingLinks.length === 0) idleMs += passedMs;
@@ -181,6 +183,7 @@ export class Waiting {
   async learnPolls(): Promise<void> {
     this.#deployment.tap.routine.isLearning = true;
     await this.sleep(LONGEST_POLL_PAUSE_MS / 2);
+    this.#deployment.tap.learnBlockingPolls();
     this.#deployment.tap.routine.isLearning = false;
   }
 
