@@ -58,6 +58,27 @@ describe.skipIf(cannotSkip)('with skipped time', { timeout: 400_000 }, () => {
     expect(verdictOf(result)).toEqual([]);
   });
 
+  it('the job of a killed worker is not reported as lost if its sweeper also changes other rows', async () => {
+    const finish = "await sql('WITH done AS (UPDATE jobs SET is_done = true RETURNING id) INSERT INTO pages SELECT id FROM done');";
+    const server = `${worker('5 min', finish)} setInterval(() => sql('UPDATE stock SET amount = 0 WHERE amount > 0'), 300_000);`;
+    const result = await searchWithSkipping(filesOf(server), {}, { interruptions: ['kill'], only: 'retry:buy' });
+    expect(verdictOf(result)).toEqual([]);
+  });
+
+  it.each([
+    ['is reported if the client sends it again', 'await increment().catch(increment);', ['retry:buy:sales (retry after timeout)']],
+    ['passes if the request fails instead', 'await increment();', []],
+  ])('a Redis command that times out %s', async (_, body, expected) => {
+    const server = `const increment = () => new Promise((resolve, reject) => {
+      const { port, hostname } = new URL(process.env.REDIS_URL);
+      const socket = require('node:net').connect(port, hostname).on('error', reject);
+      socket.once('data', () => { socket.destroy(); resolve(); }).setTimeout(3000, () => socket.destroy(new Error('timeout')));
+      socket.write('*2\\r\\n$4\\r\\nINCR\\r\\n$5\\r\\nsales\\r\\n'); }); ${service(body)}`;
+    const definition = { databases: ['postgres', 'redis'] };
+    const result = await searchWithSkipping(filesOf(server), definition, { interruptions: ['timeout'], only: 'retry:buy' });
+    expect(verdictOf(result)).toEqual(expected);
+  });
+
   const lockedFor = (lease: string) =>
     service(`const won = await sql("UPDATE leader SET until = now() + '${lease}' WHERE name = '' AND until <= now() RETURNING 1");
       if (won.length > 0) { await bank('charges'); await sql("UPDATE leader SET name = 'paid'"); }`) + BANK;

@@ -16,11 +16,13 @@ import type { CallFault, FaultSearch, Oracle, OverlapSearch, Trial } from './fau
 import { kill } from './kill.ts';
 import { lag } from './lag.ts';
 import { periodic } from './periodic.ts';
+import { inPeriodicJobs } from './periodic-interruption.ts';
 import { redelivery } from './redelivery.ts';
 import { reset } from './reset.ts';
 import { stall } from './stall.ts';
 import { stalledOverlap } from './stalled-overlap.ts';
 import { CALL_FAULTS, FAULTS, faultOf, faultsAskedBy, needsOfExperiment } from './table.ts';
+import { timeout } from './timeout.ts';
 
 const TIMING = { quietMs: 5, slackMs: 10, retryMs: 1000, longestHoldMs: 3000, stallMs: 8000, lagMs: 500, longWaitMs: 9000 } as Timing;
 const CALL = { operation: 'pay', id: 1, variant: 0, instance: 0, settleMs: 5 };
@@ -301,6 +303,37 @@ describe('the steps to which a fault applies', () => {
       ...[stepOf('web LOCK', { kind: 'lock', ...at(3, 2) }), stepOf('web SELECT again', at(3, 2)), send('web POST /c', at(3, 2))],
     ];
     expect(aimsOf(periodicExperimentsOf(steps))).toEqual(['web SELECT', 'web LOCK', 'web LOCK']);
+  });
+
+  it('a periodic job that only takes and releases a Redis lock gets no experiments', () => {
+    const inRedis = (text: string, kind: string, key: string, node = 1) =>
+      writeOf(text, { kind, peer: 'redis', writes: [`redis ${key}`], accesses: [{ action: 'update' }], atUs: 3.6e9, node } as object);
+    const locking = [inRedis('web SET NX', 'lock', 'mutex'), inRedis('web EVALSHA', 'script', 'mutex', 2)];
+    expect(aimsOf(periodicExperimentsOf(locking))).toEqual([]);
+    expect(aimsOf(periodicExperimentsOf([...locking, inRedis('web LPUSH', 'write', 'jobs')]))).toEqual(['web SET NX', 'web SET NX']);
+  });
+
+  it('a periodic job stalls at its first call, and also at its first call with an effect', () => {
+    const at = { kind: 'call', isBackground: true, atUs: 3.6e9, accesses: [] } as const;
+    const steps = [stepOf('web GET /health', at), writeOf('web POST /mail', at), writeOf('web POST /log', at)];
+    const timing = { ...TIMING, longestStallMs: 60_000 };
+    const experiments = experimentsOf(inPeriodicJobs(stall), outcomeOf({ steps, heldMs: 9e7 }), { timing });
+    expect(aimsOf(experiments)).toEqual(['web GET /health', 'web POST /mail']);
+  });
+
+  it('the Redis writes of a request time out, but its Redis reads and locks do not', () => {
+    const redis = { peer: 'redis' };
+    const steps = [stepOf('GET', redis), writeOf('SET NX', { ...redis, kind: 'lock' }), writeOf('INCR', redis)];
+    expect(aimsOf(experimentsOf(timeout, outcomeOf({ steps })))).toEqual(['INCR']);
+  });
+
+  it('if a driver sends an INSERT again and its job runs twice, the INSERT is blamed', () => {
+    const [insert, call] = [writeOf('INSERT'), writeOf('POST /mail', { kind: 'call', isBackground: true })];
+    const steps = { path: [insert, call], before: [insert], after: [call], repeated: call, hasMoreMissingThanExtra: false };
+    const blamedIn = (...sent: ServiceStep[]) =>
+      (reset as CallFault).diagnose({ ...steps, isWrite: () => true, isDamaging: () => true }, trialOf(reset, { steps: sent })).harmful
+        ?.text;
+    expect([blamedIn(insert, insert, call, call), blamedIn(insert, call, call)]).toEqual(['INSERT', 'POST /mail']);
   });
 
   it('a periodic job is held at its read even if one instance reads first and another writes first', () => {

@@ -1,6 +1,7 @@
 /** Shared code for the faults that hit one call at one step. If the call fails, its client retries. */
 
 import {
+  type Experiment,
   Group,
   type OperationCall,
   type Outcome,
@@ -14,7 +15,9 @@ import {
 } from '../experiments/index.ts';
 import { hasEffect, type ServiceStep } from '../steps/index.ts';
 import { hasKeys, isEmbedded } from '../stores/index.ts';
-import type { CallFault, Fault, FaultCause, FaultSearch, Trial } from './fault.ts';
+import type { BlameableSteps, CallFault, Fault, FaultCause, FaultSearch, Oracle, Trial } from './fault.ts';
+
+const LONG_WAIT_MS = 60_000;
 
 /** A trial in which a fault was injected into a call or a periodic job. */
 export type InterruptedTrial = Trial<RetrySchedule | PeriodicSchedule>;
@@ -28,6 +31,8 @@ export interface Interruption extends Omit<Fault, 'isIn'> {
   stepsIn(path: readonly ServiceStep[], alone: Trial, search: FaultSearch): Iterable<ServiceStep>;
   /** Injects the fault. `runCall` runs the call and applies `effect` to the target step. A hold lasts until `whileHeld` resolves. */
   inject(stage: Stage, runCall: (effect: StepEffect, whileHeld?: (step: ServiceStep) => Promise<void>) => Promise<void>): Promise<void>;
+  /** False if the fault has not disturbed the service, so that the trial needs no comparison. */
+  isWorthJudging?(trial: Trial): boolean;
   /** One sentence about what happened at the step. */
   event(trial: InterruptedTrial, timing: Timing): string;
   /** `participle` replaces "interrupted" in the headline, and `side` replaces it in the label of the run with the fault. */
@@ -67,6 +72,25 @@ export function retryOrders({ experiment, outcome }: Trial<RetrySchedule>): read
   const isSingle = sent.length <= 1;
   if (retry === undefined) return [[{ id }], ...(isSingle ? [] : [losing('request'), losing('answer')])];
   return [isSingle ? [{ id }] : losing('request'), losing('answer')];
+}
+
+/**
+ * During a long wait, periodic jobs also work on data that the fault has not touched. So a serial run must wait as long. An order with a
+ * retry has that wait before the retry, and the other orders are also run with the wait at their end.
+ */
+function referenceRuns(trial: Trial<RetrySchedule>, { serialRun }: Pick<Oracle<unknown>, 'serialRun'>): readonly Experiment[] {
+  const [orders, { waitMs }] = [retryOrders(trial).map(serialRun), trial.experiment.schedule];
+  if (waitMs < LONG_WAIT_MS || trial.outcome.answers.length > 1) return orders;
+  return [...orders, ...orders.map((order) => ({ ...order, settleMs: order.settleMs + waitMs }))];
+}
+
+/** The request's write that the fault hit, if the service or its driver has applied that write again within the same request. */
+function resentWrite({ path, before }: BlameableSteps, { outcome: { steps, answers } }: Trial): ServiceStep | undefined {
+  const write = before.at(-1);
+  if (write === undefined || write.isBackground || write.isInTransaction || answers.length > 1) return undefined;
+  const countIn = (all: readonly ServiceStep[]): number =>
+    all.filter((step) => step.signature === write.signature && hasEffect(step)).length;
+  return countIn(steps) > countIn(path) ? write : undefined;
 }
 
 /** A step that was hit before its answer has incomplete text. Takes the full text from the recorded step. */
@@ -111,14 +135,18 @@ export const interruption = (fault: Interruption): CallFault<RetrySchedule> & In
     });
   },
   *judge(trial, oracle) {
-    const [orders, { stall, heldMs }] = [retryOrders(trial).map(oracle.serialRun), trial.outcome];
+    if (fault.isWorthJudging?.(trial) === false) return null;
+    const [orders, { stall, heldMs }] = [referenceRuns(trial, oracle), trial.outcome];
     if (stall === undefined && fault.needs.ability !== 'fail') return (yield* oracle.expectOneOf(orders)) ?? oracle.expectStoredAnswer();
     // Time alone may change the data, as when an order expires.
     const slow = heldMs > 0 ? orders.map((order) => ({ ...order, settleMs: order.settleMs + heldMs })) : [];
     return yield* oracle.expectNoRepetition([...orders, ...slow]);
   },
   withLongerWait: (schedule, ms) => ({ ...schedule, waitMs: schedule.waitMs + ms }),
-  diagnose({ before, after, repeated, hasMoreMissingThanExtra, isWrite, isDamaging }, trial) {
+  diagnose(steps, trial) {
+    const { before, after, hasMoreMissingThanExtra, isWrite, isDamaging } = steps;
+    // A job that a request has queued twice is not at fault for running twice.
+    const repeated = (steps.repeated?.isBackground === true ? resentWrite(steps, trial) : undefined) ?? steps.repeated;
     const faultCause = fault.causeOfRepetition?.(trial);
     if (repeated !== undefined && faultCause !== undefined) return { kind: faultCause, first: before.at(-1), harmful: repeated };
     if (repeated !== undefined && !hasMoreMissingThanExtra) return { kind: 'repeated effect', first: undefined, harmful: repeated };

@@ -23,7 +23,7 @@ export async function holdUntilTakeover(stage: Stage, held: ServiceStep, ms: num
 }
 
 /** Whether the step was sent again while its sender still waited for it. */
-const wasSentAgain = ({ stall, hit, steps }: Outcome): boolean =>
+export const wasSentAgain = ({ stall, hit, steps }: Outcome): boolean =>
   stall === 'resumed' && hit !== null && steps.some((step) => step.isDuringHold && step !== hit.step && isSameStatement(step, hit.step));
 
 /** Whether the stalled holder has repeated none of the writes that its successor made after the same outside call. */

@@ -106,7 +106,7 @@ export function searchAsked(args: Arguments, defined: readonly ProgramFault[] | 
   return {
     interruptions: faultsAskedBy(faults ?? allProgramFaults, ABILITIES),
     notTested: simulated === '' ? [] : [`faults that only \`simulate\` has: ${simulated}`],
-    generalLimits: faults === undefined ? ['database timeouts, partitions, failovers and wrong clocks'] : [],
+    generalLimits: faults === undefined ? ['SQL and MongoDB timeouts, partitions, failovers and wrong clocks'] : [],
     keepGoing: args.has('keep-going') || (args.text('until') !== 'violation' && !args.has('no-keep-going')),
     limitMs: limitAsked(args),
   };

@@ -278,7 +278,7 @@ describe('the options for a program with operations', () => {
         ...['kill', 'reset', 'stall', 'timeout', 'outage', 'serialization-failure', 'lost-commit', 'stalled-overlap', 'periodic'],
         ...['periodic-stall', 'periodic-outage', 'periodic-serialization-failure', 'periodic-lost-commit'],
       ],
-      /^database timeouts, partitions/,
+      /^SQL and MongoDB timeouts, partitions/,
     ],
     ['', ['restart', 'partition'], ['kill', 'stall', 'timeout', 'stalled-overlap', 'periodic-stall'], /has: partition$/],
     ['--faults reset', ['kill'], ['reset'], /^$/],

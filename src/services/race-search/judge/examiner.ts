@@ -71,6 +71,8 @@ export class Examiner {
   readonly unconfirmed = new Map<string, string>();
   /** Where time is not skipped: the operations whose damage after an interruption has been mended within the longest wait. */
   readonly #mendedLate = new Set<string>();
+  /** With skipped time, by operation: the index of the wait that has last mended an interruption. That wait is tried first next time. */
+  readonly #mendingWaits = new Map<string, number>();
   readonly #knowledge: Knowledge;
 
   constructor(knowledge: Knowledge) {
@@ -115,7 +117,8 @@ export class Examiner {
     const label = labelOfExperiment(experiment);
     // Waiting cannot undo an outside call. After a stall, the leases have already expired.
     const waits = isCostly && hasFurtherCall(suspicion) ? [] : suspicion.trial.outcome.stall === 'resumed' ? later.slice(0, 1) : later;
-    for (const each of isOfData(suspicion) ? waits : []) {
+    const likeliest = waits[this.#mendingWaits.get(label) ?? 0];
+    for (const each of isOfData(suspicion) ? waits.toSorted((a, b) => Number(b === likeliest) - Number(a === likeliest)) : []) {
       const isLongest = isCostly && each === later.at(-1) && !skipsTime;
       if (isLongest && this.#mendedLate.has(label)) {
         this.limits.add(`whether ${label} mends every interruption, as it has mended the first within ${recoveryMs / 1000} s`);
@@ -123,12 +126,16 @@ export class Examiner {
       }
       if (yield* this.#staysTheSame(suspicion, each)) continue;
       const { outcome, verdict } = yield* this.judge(each);
-      // The third wait outlasts many logins (15 min). If the login expires only in that wait, the suspicion stands.
-      if (this.#knowledge.outcomes.hasLostLogin(outcome)) return later.indexOf(each) < 2 ? null : [suspicion];
+      // The third wait outlasts many logins (15 min). A wait from then on in which the login expires mends nothing.
+      if (this.#knowledge.outcomes.hasLostLogin(outcome)) {
+        if (later.indexOf(each) < 2) return null;
+        continue;
+      }
       // After a longer wait, a late retry may turn a missing effect into a repeated effect.
       if (suspicion.excuse === 'missing-effect' && verdict.some(({ excuse }) => excuse === undefined)) return verdict;
       if (verdict.some(lasts) || hasMissedAim(each, outcome)) continue;
       if (isLongest) this.#mendedLate.add(label);
+      if (isCostly && skipsTime) this.#mendingWaits.set(label, waits.indexOf(each));
       return verdict;
     }
     return [suspicion];

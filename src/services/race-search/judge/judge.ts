@@ -146,7 +146,8 @@ export class Judge {
     const objection = yield* this.#judgeOnce();
     if (objection === null || outcome.stall === undefined || experiment.calls.length === 0) return objection;
     const remaining = (yield* this.#learnIdleEffects(objection)) ? yield* this.#judgeOnce() : objection;
-    const isAtStatement = outcome.hit?.step.kind !== 'call' && outcome.hit?.step.isBackground === false;
+    const { kind, isBackground } = outcome.hit?.step ?? {};
+    const isAtStatement = faultOf(experiment) === undefined && kind !== 'call' && isBackground === false;
     return remaining !== null && isAtStatement && this.#excuses.allows('stalled-statement') ? null : remaining;
   }
 
