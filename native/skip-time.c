@@ -165,7 +165,7 @@ static enum { NOTHING, STOPS, INPUT } serve(int input, int64_t limit) {
 /* Waits briefly for all threads to sleep. Returns their total CPU time, or -1 if they stay busy. */
 static int64_t wait_until_idle(void) {
   int64_t start = now(), latest_stop = start, cpu_time = -1;
-  // A thread usually stops just before it sleeps, so the checks are frequent after a stop, and then become rarer.
+  // A thread usually has a ptrace stop just before it sleeps. So check often right after a stop, and then back off.
   while (cpu_time < 0 && now() < start + LONGEST_IDLE_WAIT)
     if (serve(-1, MS / 50 + (now() - latest_stop) / 8) == NOTHING) cpu_time = cpu_time_if_idle();
     else latest_stop = now();
@@ -244,7 +244,7 @@ static int supervise(void) {
   sigaddset(&set, JOIN_SIGNAL);
   sigprocmask(SIG_BLOCK, &set, NULL);
   signal(SIGPIPE, SIG_IGN);
-  // By default, the kernel prolongs each short wait of `serve` by 50 microseconds.
+  // Reduce the timer slack to 1 microsecond. The default would add 50 microseconds to each short wait in `serve`.
   prctl(PR_SET_TIMERSLACK, 1000, 0, 0, 0);
   signals = signalfd(-1, &set, SFD_NONBLOCK);
   while (serve(0, 60 * SECOND) != INPUT || handle_command()) continue;

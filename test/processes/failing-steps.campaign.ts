@@ -77,7 +77,7 @@ require('node:http').createServer(async (_, response) => { await client.withSess
     expect((await Promise.all(results)).map(verdictOf)).toEqual([REPEATED, []]);
   });
 
-  it('a notification that is sent twice is listed for review beside a finding about its loss', async () => {
+  it('a notification that is sent twice is listed for review even if another fault loses that notification', async () => {
     const server = service(`if ((await sql('UPDATE stock SET amount = 0 WHERE amount > 0 RETURNING 1')).length > 0)
       await bank('notifications', { signal: AbortSignal.timeout(5000) }).catch(() => bank('notifications'));`);
     const files = { 'server.cjs': server + BANK, 'schema.sql': STOCK };

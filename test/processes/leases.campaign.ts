@@ -58,7 +58,7 @@ describe.skipIf(cannotSkip)('with skipped time', { timeout: 400_000 }, () => {
     expect(verdictOf(result)).toEqual([]);
   });
 
-  it('the job of a killed worker is not reported as lost if its sweeper also changes other rows', async () => {
+  it('the job of a killed worker is not reported as lost if a periodic sweeper changes unrelated rows during the wait', async () => {
     const finish = "await sql('WITH done AS (UPDATE jobs SET is_done = true RETURNING id) INSERT INTO pages SELECT id FROM done');";
     const server = `${worker('5 min', finish)} setInterval(() => sql('UPDATE stock SET amount = 0 WHERE amount > 0'), 300_000);`;
     const result = await searchWithSkipping(filesOf(server), {}, { interruptions: ['kill'], only: 'retry:buy' });

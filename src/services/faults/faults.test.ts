@@ -321,13 +321,13 @@ describe('the steps to which a fault applies', () => {
     expect(aimsOf(experiments)).toEqual(['web GET /health', 'web POST /mail']);
   });
 
-  it('the Redis writes of a request time out, but its Redis reads and locks do not', () => {
+  it('the timeout fault applies to the Redis writes of a request, but not to its Redis reads and locks', () => {
     const redis = { peer: 'redis' };
     const steps = [stepOf('GET', redis), writeOf('SET NX', { ...redis, kind: 'lock' }), writeOf('INCR', redis)];
     expect(aimsOf(experimentsOf(timeout, outcomeOf({ steps })))).toEqual(['INCR']);
   });
 
-  it('if a driver sends an INSERT again and its job runs twice, the INSERT is blamed', () => {
+  it('if a driver resends the INSERT that queues a job, the INSERT is blamed for the job running twice', () => {
     const [insert, call] = [writeOf('INSERT'), writeOf('POST /mail', { kind: 'call', isBackground: true })];
     const steps = { path: [insert, call], before: [insert], after: [call], repeated: call, hasMoreMissingThanExtra: false };
     const blamedIn = (...sent: ServiceStep[]) =>

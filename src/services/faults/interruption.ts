@@ -31,7 +31,7 @@ export interface Interruption extends Omit<Fault, 'isIn'> {
   stepsIn(path: readonly ServiceStep[], alone: Trial, search: FaultSearch): Iterable<ServiceStep>;
   /** Injects the fault. `runCall` runs the call and applies `effect` to the target step. A hold lasts until `whileHeld` resolves. */
   inject(stage: Stage, runCall: (effect: StepEffect, whileHeld?: (step: ServiceStep) => Promise<void>) => Promise<void>): Promise<void>;
-  /** False if the fault has not disturbed the service, so that the trial needs no comparison. */
+  /** Returns false if the fault did not disturb the service. The trial is then not compared with serial runs. */
   isWorthJudging?(trial: Trial): boolean;
   /** One sentence about what happened at the step. */
   event(trial: InterruptedTrial, timing: Timing): string;
@@ -75,8 +75,9 @@ export function retryOrders({ experiment, outcome }: Trial<RetrySchedule>): read
 }
 
 /**
- * During a long wait, periodic jobs also work on data that the fault has not touched. So a serial run must wait as long. An order with a
- * retry has that wait before the retry, and the other orders are also run with the wait at their end.
+ * Returns the serial runs to compare the trial with. During a long wait, periodic jobs also change data that the fault did not touch, so
+ * the serial runs must wait equally long. If the client retried, they already wait before the retry. Otherwise, each serial run is
+ * returned twice: unchanged, and with the wait added at its end.
  */
 function referenceRuns(trial: Trial<RetrySchedule>, { serialRun }: Pick<Oracle<unknown>, 'serialRun'>): readonly Experiment[] {
   const [orders, { waitMs }] = [retryOrders(trial).map(serialRun), trial.experiment.schedule];
@@ -84,7 +85,7 @@ function referenceRuns(trial: Trial<RetrySchedule>, { serialRun }: Pick<Oracle<u
   return [...orders, ...orders.map((order) => ({ ...order, settleMs: order.settleMs + waitMs }))];
 }
 
-/** The request's write that the fault hit, if the service or its driver has applied that write again within the same request. */
+/** Returns the write that the fault hit, if the service or its driver applied that write again within the same request. */
 function resentWrite({ path, before }: BlameableSteps, { outcome: { steps, answers } }: Trial): ServiceStep | undefined {
   const write = before.at(-1);
   if (write === undefined || write.isBackground || write.isInTransaction || answers.length > 1) return undefined;
@@ -145,7 +146,7 @@ export const interruption = (fault: Interruption): CallFault<RetrySchedule> & In
   withLongerWait: (schedule, ms) => ({ ...schedule, waitMs: schedule.waitMs + ms }),
   diagnose(steps, trial) {
     const { before, after, hasMoreMissingThanExtra, isWrite, isDamaging } = steps;
-    // A job that a request has queued twice is not at fault for running twice.
+    // If a job ran twice because the request queued it twice, blame the request's resent write instead of the job.
     const repeated = (steps.repeated?.isBackground === true ? resentWrite(steps, trial) : undefined) ?? steps.repeated;
     const faultCause = fault.causeOfRepetition?.(trial);
     if (repeated !== undefined && faultCause !== undefined) return { kind: faultCause, first: before.at(-1), harmful: repeated };

@@ -32,7 +32,7 @@ export const inPeriodicJobs = (fault: Interruption): CallFault<PeriodicSchedule>
       const targets = [...fault.stepsIn(path, found.day, search)].filter((step) =>
         newSteps.some(({ signature }) => signature === step.signature),
       );
-      // The first step of a job may only ask, as a health check does. So the first step with an effect is stalled too.
+      // The first step of a job may be read-only, such as a health check. So the first step with an effect is stalled too.
       const stalled = targets.filter((step, i) => i === 0 || step === targets.find(hasEffect));
       for (const { signature, occurrence, isBefore } of fault.needs.ability === 'fail' ? targets.slice(0, MOST_STEPS_PER_JOB) : stalled)
         yield* search.attempt(experimentWith({ fault: fault.name, aim: { signature, occurrence, ...(isBefore && { isBefore }) } }));

@@ -42,7 +42,7 @@ const canBeDuplicated = (step: ServiceStep): boolean =>
   hasEffect(step) && (step.kind === 'call' || step.accesses.some(({ action }) => action !== 'delete'));
 
 /** Whether the steps only take and release Redis locks, as when a queue library looks for abandoned jobs and finds none. */
-function onlyLocks(steps: readonly ServiceStep[]): boolean {
+function usesOnlyRedisLocks(steps: readonly ServiceStep[]): boolean {
   const locks = new Set(steps.flatMap(({ kind, peer, writes }) => (kind === 'lock' && hasKeys(peer) ? writes : [])));
   return steps.filter(canBeDuplicated).every(({ writes }) => writes.length > 0 && writes.every((key) => locks.has(key)));
 }
@@ -73,7 +73,7 @@ function jobsIn(day: Experiment, all: readonly ServiceStep[], steps: readonly Se
     const write = newSteps.find((step) => hasEffect(step) || step.kind === 'lock');
     if (write === undefined || !newSteps.some(canBeDuplicated)) return [];
     const path = all.filter((step) => Math.abs(step.atUs - write.atUs) < 1000 * JOB_MS && (work.has(step) || step.kind === 'commit'));
-    if (onlyLocks([...newSteps, ...path])) return [];
+    if (usesOnlyRedisLocks([...newSteps, ...path])) return [];
     const travelMs = MINUTE_MS * Math.max(0, Math.floor((write.atUs / 1000 - APPROACH_MS) / MINUTE_MS));
     const data = [...new Set(path.flatMap((step) => (work.has(step) ? step.writes : [])))];
     const schedule = { kind: 'periodic', travelMs, service: serviceOf(write), data } as const;

@@ -1,6 +1,6 @@
 /**
- * A request's outside call or Redis command takes effect, but its answer comes only after the service's timeout. Many clients then send it
- * again. `stall` covers the calls of jobs.
+ * A request's outside call or Redis command takes effect, but its answer comes only after the service's timeout. Many clients then resend
+ * the call or command. `stall` covers the calls of jobs.
  */
 import type { ServiceStep } from '../steps/index.ts';
 import { hasKeys } from '../stores/index.ts';
@@ -13,17 +13,18 @@ const LONGEST_CALL_TIMEOUT_MS = 310_000;
 /** Outlasts the 60 s for which Lettuce and PHP wait by default. */
 const LONGEST_COMMAND_TIMEOUT_MS = 65_000;
 
-const isRedisWrite = ({ peer, kind, isInTransaction }: ServiceStep): boolean => hasKeys(peer) && kind !== 'lock' && !isInTransaction;
+/** Excludes locks and commands in a transaction. */
+const isPlainRedisCommand = ({ peer, kind, isInTransaction }: ServiceStep): boolean => hasKeys(peer) && kind !== 'lock' && !isInTransaction;
 
 export const timeout = interruption({
   name: 'timeout',
   askedBy: stall.askedBy,
   needs: { ability: 'timeout', words: 'with an outside call or a Redis command that times out' },
   placeKind: 'failure',
-  stepsIn: (path) => path.filter((step) => (step.kind === 'call' || isRedisWrite(step)) && isWriting(step) && !step.isBackground),
+  stepsIn: (path) => path.filter((step) => (step.kind === 'call' || isPlainRedisCommand(step)) && isWriting(step) && !step.isBackground),
   inject: (stage, runCall) =>
     runCall('hold', (step) => holdUntilTakeover(stage, step, step.kind === 'call' ? LONGEST_CALL_TIMEOUT_MS : LONGEST_COMMAND_TIMEOUT_MS)),
-  // A Redis client without a timeout only waits, and the keys that expire in the meantime say nothing about the service.
+  // Skip the trial if the Redis client never timed out and just waited. Keys that expire during that wait do not indicate a bug.
   isWorthJudging: ({ outcome }) => outcome.hit?.step.kind === 'call' || outcome.stall === 'gave-up' || wasSentAgain(outcome),
   event: (trial) => describeTakeover(trial) ?? '',
   causeOfRepetition: () => 'retry after timeout',

@@ -63,11 +63,11 @@ export class Findings {
   /** Without the items that an open finding with the same operations and place already stands for. */
   get review(): readonly ReviewItem[] {
     const open = this.#causes.findings.filter((finding) => !this.#isAccepted(finding));
-    // A finding about a lost effect does not stand for an item about a repeated effect.
-    const standsFor = (finding: ComparisonFinding, { name, excuse }: ReviewItem): boolean =>
+    // A finding about a lost effect must not hide a review item about a repeated effect.
+    const covers = (finding: ComparisonFinding, { name, excuse }: ReviewItem): boolean =>
       withAliases(finding).includes(name.slice(0, -excuse.length - 1)) &&
       !(finding.cause?.kind === 'unfinished work' && (excuse === 'repeated-notification' || excuse === 'message-id'));
-    const isShown = (item: ReviewItem): boolean => item.name !== this.#asked && open.some((finding) => standsFor(finding, item));
+    const isShown = (item: ReviewItem): boolean => item.name !== this.#asked && open.some((finding) => covers(finding, item));
     return this.#options.strict === true ? [] : this.#review.items.filter((item) => !isShown(item));
   }
 

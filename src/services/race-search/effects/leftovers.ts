@@ -140,7 +140,7 @@ export function excusedLines({ extra, missing, expected }: Difference, circumsta
   const lines = [...extra, ...missing];
   const isOfPage = ({ fact }: Line): boolean => fact.kind === 'inserted' && pageTables.has(fact.place);
   if (hasRefusal && lines.length > 0 && lines.every(isOfPage) && excuses.allows('page-row')) return new Set(lines);
-  // A job that marks its row as failed has not lost that row. A client's retry, however, has to produce the usual row.
+  // A row that a job marked as failed is not missing. But if the client retried, the retry must produce the row of a successful call.
   const isMarkedAsFailed = ({ fact }: Line): boolean =>
     fact.kind === 'inserted' && extra.some((line) => line.fact.title === fact.title && isGivenUp(line, successes));
   const mayGiveUp = isDisturbed && !isRetried && !hasRefusal;

@@ -71,8 +71,8 @@ export class Examiner {
   readonly unconfirmed = new Map<string, string>();
   /** Where time is not skipped: the operations whose damage after an interruption has been mended within the longest wait. */
   readonly #mendedLate = new Set<string>();
-  /** With skipped time, by operation: the index of the wait that has last mended an interruption. That wait is tried first next time. */
-  readonly #mendingWaits = new Map<string, number>();
+  /** By operation, with skipped time: the index of the wait after which the service last recovered. That wait is tried first. */
+  readonly #lastRecoveryWaits = new Map<string, number>();
   readonly #knowledge: Knowledge;
 
   constructor(knowledge: Knowledge) {
@@ -117,8 +117,8 @@ export class Examiner {
     const label = labelOfExperiment(experiment);
     // Waiting cannot undo an outside call. After a stall, the leases have already expired.
     const waits = isCostly && hasFurtherCall(suspicion) ? [] : suspicion.trial.outcome.stall === 'resumed' ? later.slice(0, 1) : later;
-    const likeliest = waits[this.#mendingWaits.get(label) ?? 0];
-    for (const each of isOfData(suspicion) ? waits.toSorted((a, b) => Number(b === likeliest) - Number(a === likeliest)) : []) {
+    const preferred = waits[this.#lastRecoveryWaits.get(label) ?? 0];
+    for (const each of isOfData(suspicion) ? waits.toSorted((a, b) => Number(b === preferred) - Number(a === preferred)) : []) {
       const isLongest = isCostly && each === later.at(-1) && !skipsTime;
       if (isLongest && this.#mendedLate.has(label)) {
         this.limits.add(`whether ${label} mends every interruption, as it has mended the first within ${recoveryMs / 1000} s`);
@@ -126,7 +126,7 @@ export class Examiner {
       }
       if (yield* this.#staysTheSame(suspicion, each)) continue;
       const { outcome, verdict } = yield* this.judge(each);
-      // The third wait outlasts many logins (15 min). A wait from then on in which the login expires mends nothing.
+      // The third and later waits outlast many logins (15 min). A run whose login expired shows no recovery, so try the next wait.
       if (this.#knowledge.outcomes.hasLostLogin(outcome)) {
         if (later.indexOf(each) < 2) return null;
         continue;
@@ -135,7 +135,7 @@ export class Examiner {
       if (suspicion.excuse === 'missing-effect' && verdict.some(({ excuse }) => excuse === undefined)) return verdict;
       if (verdict.some(lasts) || hasMissedAim(each, outcome)) continue;
       if (isLongest) this.#mendedLate.add(label);
-      if (isCostly && skipsTime) this.#mendingWaits.set(label, waits.indexOf(each));
+      if (isCostly && skipsTime) this.#lastRecoveryWaits.set(label, waits.indexOf(each));
       return verdict;
     }
     return [suspicion];

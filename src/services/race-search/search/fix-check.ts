@@ -121,7 +121,7 @@ export class FixCheck {
     const { profiles, failures, runner } = this.#survey;
     const failing = operations.find((operation) => !profiles.has(operation));
     if (failing !== undefined) return `${failing} never succeeded (${failures.get(failing) ?? 'it does not replay'})`;
-    // The instances of a program without `services` are not named after their service, which is called "default".
+    // A program without `services` has a single service, "default". That name does not appear in the instance names.
     const [, service = 'default'] = namesPeriodicWork(kind) ? name.split(':') : [];
     if (service !== 'default' && !runner.instanceNames.some((instance) => `${instance}-`.startsWith(`${service}-`)))
       return `the program has no service ${JSON.stringify(service)}`;

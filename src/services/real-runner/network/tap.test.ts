@@ -22,7 +22,7 @@ it('an empty poll during the hold of a job does not show that this job has ended
   expect(tap.isDrained).toBe(false);
 });
 
-it('a worker that blocks on another list while it starts is not treated as waiting for jobs', async () => {
+it('a starting worker that blocks on a list other than its job queue is not treated as waiting for jobs', async () => {
   const tap = new Tap();
   const link = Object.assign(tap.open({ id: 1, service: 'worker' } as TappedInstance, 'redis'), { isAwaiting: false });
   const poll = (isEmpty: boolean) => {

@@ -12,7 +12,7 @@ import type { ServiceStep } from '../../steps/index.ts';
 import { isHousekeeping, rulesOf, type StepContent } from '../../stores/index.ts';
 import type { ServiceRequest } from '../../wire/index.ts';
 import type { Sources, StepOrigin } from '../sources/sources.ts';
-import { PollTurns } from './poll-turns.ts';
+import { PollLocks } from './poll-locks.ts';
 import { isWorthHolding, Routine } from './routine.ts';
 import { Successions } from './successions.ts';
 
@@ -106,7 +106,7 @@ export class Tap {
   /** The `idleTransactions` that have not ended in time. */
   readonly leakedTransactions = new Map<string, string>();
   readonly links = new Set<Link>();
-  readonly pollTurns = new PollTurns();
+  readonly pollLocks = new PollLocks();
   onStep = (_step: ServiceStep): void => undefined;
   /** The number of outside calls that are only partly received. The kernel may delay the remaining bytes in real time. */
   incompleteCallCount = 0;
@@ -135,12 +135,15 @@ export class Tap {
     this.routine = new Routine(nowMs);
   }
 
-  /** A worker that is starting may block on another list than its job queue, as Celery does while it looks for other workers. */
+  /**
+   * Whether the link is blocked on its job queue. A starting worker may block on a different list, as Celery does while it looks for
+   * other workers.
+   */
   #waitsForJob({ instance, blockingPoll }: Link): boolean {
     return blockingPoll !== undefined && this.routine.learnt.blockingPolls.has(`${instance.service} ${blockingPoll}`);
   }
 
-  /** Call when the services have been idle for a while. The commands on which they block by then are their waits for jobs. */
+  /** Records the currently blocking commands as polls for jobs. Call this only after the services have been idle for a while. */
   learnBlockingPolls(): void {
     for (const { instance, blockingPoll } of this.links)
       if (blockingPoll !== undefined) this.routine.learnt.blockingPolls.add(`${instance.service} ${blockingPoll}`);
@@ -288,8 +291,8 @@ export class Tap {
     const isPoll = isBackground && opensWork && isWorthHolding(poll);
     const queue = paused ?? (isPoll ? this.#heldPolls : null);
     if (queue !== null) await this.#hold(link, owner, queue);
-    if (isPoll && poll?.step.kind === 'read' && this.pollTurns.isEnabled)
-      await this.#delay(link, this.pollTurns.take(service, node, request.statement));
+    if (isPoll && poll?.step.kind === 'read' && this.pollLocks.isEnabled)
+      await this.#delay(link, this.pollLocks.acquire(service, node, request.statement));
     const effect = this.control.effectOnRequest({ service, node, isBackground }, link.peer, request);
     if (effect === 'hold') await this.#hold(link, owner);
     [link.askedMs, link.askedActivity] = [performance.now(), this.routine.activity];
@@ -344,7 +347,7 @@ export class Tap {
     const [{ instance }, isBackground] = [link, owner === null];
     const step = this.control.record({ service: instance.service, node: instance.id, isBackground, ...owner }, content);
     this.routine.note(instance.service, step, opensWork, link.askedActivity);
-    this.pollTurns.note(step, this.routine.hasStep(step));
+    this.pollLocks.releaseAfter(step, this.routine.hasStep(step));
     if (this.isStarting) this.#startMs = this.#nowMs();
     instance.isUsed ||= !this.isStarting && !this.routine.hasStep(step);
     if (isBackground && step.writes.length > 0) instance.backgroundWrites.add(step.idleSignature ?? step.signature);

@@ -255,7 +255,7 @@ export class RealStage implements Stage {
   async carryOut(): Promise<Omit<Outcome, 'prepared'>> {
     const { calls, schedule, isTwin = false } = this.#experiment;
     this.#observations.count++;
-    this.#tap.pollTurns.isEnabled = schedule.kind === 'serial' && schedule.hold === undefined;
+    this.#tap.pollLocks.isEnabled = schedule.kind === 'serial' && schedule.hold === undefined;
     this.#session.outside.beginExperiment(this.state, isTwin ? 2 : 1);
     const observed = await runPhases(this, this.#experiment, faultOf(this.#experiment)?.run);
     const outcome: Outcome = {

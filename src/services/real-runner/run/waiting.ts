@@ -145,7 +145,7 @@ export class Waiting {
           : await this.#tick(isEndless ? SILENCE_BEFORE_SKIP_MS : Math.min(LONGEST_TICK_MS, 1 + idleMs / 4));
       const hasProgress = (isEndless && !maySkip) || condition() || tap.routine.activity !== activity;
       const isActive = hasProgress || this.isComputing;
-      // Once skipping has begun, the computing of polls and timers does not restart the silence.
+      // Once time is being skipped, CPU use by polls and timers does not reset `silentMs`.
       silentMs = hasProgress || (isActive && silentMs < SILENCE_BEFORE_SKIP_MS) ? 0 : silentMs + passedMs;
       if (isActive || isEndless) continue;
       const isLocked = tap.awaitingLinks.length > 0 && (await this.#waitsForLocks());

@@ -34,7 +34,7 @@ it('a Redis script counts as a heartbeat even if it answers 0, as the renewal sc
   expect(longestStepIn(datesOf(new Pace('fine'), HOUR_MS, 40_000, { ...heartbeat, kind: 'script', isEmpty: true }))).toBe(10_000);
 });
 
-it('a Redis script that polls an empty queue does not slow a wait down', () => {
+it('a Redis script that polls an empty queue does not shorten the clock steps', () => {
   const poll = { ...heartbeat, kind: 'script', isEmpty: true } as const;
   expect(longestStepIn(datesOf(new Pace('fine', () => true), HOUR_MS, 5000, poll))).toBe(60_000);
 });

@@ -34,7 +34,10 @@ export class Pace {
   #seenCount: number | undefined;
   readonly #mayBeHeartbeat: (step: ServiceStep) => boolean;
 
-  /** The reply of a Redis script does not show whether it renewed a lease. So a script counts as a heartbeat, unless it is an idle poll. */
+  /**
+   * The reply of a Redis script does not show whether the script renewed a lease. So a script counts as a heartbeat, unless `isRoutine`
+   * says that idle services send it too, as they do with polls.
+   */
   constructor(coarseness: Coarseness, isRoutine = (_step: ServiceStep): boolean => false) {
     this.#coarseness = coarseness;
     this.#mayBeHeartbeat = (step) => hasEffect(step) || (step.kind === 'script' && !isRoutine(step));
