@@ -94,7 +94,7 @@ export class Examiner {
 
   /**
    * Gives leases, sweepers and retries of jobs time to mend the damage. Returns the suspicion if they do not, and otherwise what is
-   * left to object to by then. Null: the login did not last for the longest wait.
+   * left to object to by then. Null: the login expired within the first two waits.
    */
   *awaitMending(suspicion: Objection, hasPeriodicWork: boolean): Work<Verdict | null> {
     const { experiment } = suspicion.trial;

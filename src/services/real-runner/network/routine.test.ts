@@ -144,3 +144,13 @@ it('after a slow start, a regular poll is waited for and a rare timer is not', (
   vi.advanceTimersByTime(LONGEST_POLL_PAUSE_MS);
   expect([rare.isAnyDue([], Date.now()), regular.isAnyDue([], Date.now())]).toEqual([false, true]);
 });
+
+it('a script of idle services may renew a lease if another instance keeps trying to lock its key', () => {
+  const routine = new Routine();
+  const stepOf = (kind: string, key: string) =>
+    ({ kind, signature: kind + key, statement: kind + key, writes: [], accesses: [{ name: key }] }) as unknown as ServiceStep;
+  const [renewal, poll] = [stepOf('script', 'leader'), stepOf('script', 'schedule')];
+  routine.isLearning = true;
+  for (const step of [renewal, poll, stepOf('lock', 'leader')]) routine.note('web', step, true);
+  expect([renewal, poll].map((step) => routine.isPlainPoll(step))).toEqual([false, true]);
+});

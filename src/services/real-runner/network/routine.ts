@@ -114,6 +114,13 @@ export class Routine {
     return this.learnt.signatures.has(signature);
   }
 
+  /** Whether idle services send the step, and it cannot be the renewal of a lock that they compete for. */
+  isPlainPoll(step: ServiceStep): boolean {
+    const usesKey = ({ name }: ServiceStep['accesses'][number]): boolean => step.accesses.some((access) => access.name === name);
+    const locksSameKey = ({ step: { kind, accesses } }: Poll): boolean => kind === 'lock' && accesses.some(usesKey);
+    return this.hasStep(step) && ![...this.learnt.polls.values()].some(locksSameKey);
+  }
+
   /** Whether any service takes the step while it is idle. Services that share a library may take turns at its timers. */
   isOfAnyService({ statement = '', isEmpty, isBackground }: ServiceStep): boolean {
     return [...this.learnt.polls.values()].some(({ service }) => this.hasStep(signaturesOf(service, { statement, isEmpty }, isBackground)));

@@ -161,7 +161,10 @@ export class RealStage implements Stage {
   async #untilOrStarved(condition: () => boolean, limitMs?: number): Promise<boolean> {
     const [{ waiting }, tap] = [this.#session, this.#tap];
     const { slackMs, longestHoldMs } = this.timing;
-    if (!(await waiting.until(() => condition() || (tap.heldPollCount > 0 && (limitMs ?? slackMs) >= slackMs), limitMs))) return false;
+    const mayBeStarved = (): boolean => tap.heldPollCount > 0 && (limitMs ?? slackMs) >= slackMs;
+    // Operations run in real time. When they all rest, only background work can end the wait.
+    const skipsAtOnce = this.control.heldCount === 0 && [...this.#callers.values()].every(({ isAtRest }) => isAtRest);
+    if (!(await waiting.until(() => condition() || mayBeStarved(), limitMs, skipsAtOnce))) return false;
     const endMs = this.nowMs + longestHoldMs;
     // Only short waits see the pauses of a request that keeps asking for the result of its job.
     for (let idleMs = 0; idleMs < 2 * slackMs; idleMs += 2) {

@@ -130,7 +130,7 @@ export class Waiting {
   }
 
   /** Resolves with false if the time is up first. While a step is held, a request that waits for a lock ends the wait early. */
-  async until(condition: () => boolean, limitMs = Number.POSITIVE_INFINITY): Promise<boolean> {
+  async until(condition: () => boolean, limitMs = Number.POSITIVE_INFINITY, skipsAtOnce = false): Promise<boolean> {
     const { tap } = this.#deployment;
     const endMs = performance.now() + limitMs + LONGEST_DELAY_MS;
     const isEndless = limitMs === Number.POSITIVE_INFINITY;
@@ -140,7 +140,7 @@ export class Waiting {
       // With no request in flight, an unlimited wait is waiting for the operation's own code, which runs in real time.
       const maySkip = this.#maySkip && (!isEndless || this.#deployment.instances.some(({ serving }) => serving.size > 0));
       const passedMs =
-        maySkip && silentMs >= SILENCE_BEFORE_SKIP_MS && tap.awaitingLinks.length === 0
+        maySkip && (silentMs >= SILENCE_BEFORE_SKIP_MS || skipsAtOnce) && tap.awaitingLinks.length === 0
           ? await this.#skip(Math.min(1000, limitMs - idleMs), LONGEST_TICK_MS)
           : await this.#tick(isEndless ? SILENCE_BEFORE_SKIP_MS : Math.min(LONGEST_TICK_MS, 1 + idleMs / 4));
       const hasProgress = (isEndless && !maySkip) || condition() || tap.routine.activity !== activity;
@@ -196,7 +196,7 @@ export class Waiting {
   /** Lets the time pass, and then waits for rest. Resolves with true if `isOver` has ended that early. */
   async sleep(ms: number, isOver?: () => boolean, coarseness: Coarseness = 'fine'): Promise<boolean> {
     const { clock, tap } = this.#deployment;
-    const [startMs, realStartMs, pace] = [clock.nowMs, performance.now(), new Pace(coarseness, (step) => tap.routine.hasStep(step))];
+    const [startMs, realStartMs, pace] = [clock.nowMs, performance.now(), new Pace(coarseness, (step) => tap.routine.isPlainPoll(step))];
     const tickMs = isOver === undefined ? 10 * LONGEST_TICK_MS : LONGEST_TICK_MS / 4;
     for (let leftMs = ms - this.quietMs, steppedMs = realStartMs; leftMs > 0; leftMs = startMs + ms - this.quietMs - clock.nowMs) {
       if (isOver?.() === true) await this.rest();

@@ -52,6 +52,13 @@ it.each([
   expect([realWaits, clock.dateLeadMs]).toEqual(expected);
 });
 
+it('the wait for the jobs of a starting state is skipped even if the date is far ahead', async () => {
+  const { time, realWaits, clock } = sessionWith(stepOf('read'));
+  [time.remembersDate, clock.dateLeadMs] = [true, 90_000];
+  await time.drain();
+  expect(realWaits).toEqual([]);
+});
+
 it('a remembered date stays ahead until the skips add up to 100 s, and is then set back with a restart', async () => {
   const { time, clock } = sessionWith(stepOf('read'));
   time.remembersDate = true;

@@ -75,7 +75,7 @@ export class ExperimentTime {
     tap.onStep = (step) => {
       if (hasEffect(step) && clock.dateLeadMs > 0) latestWriteMs = clock.dateMs;
     };
-    waiting.skipsTime = clock.dateLeadMs < LONGEST_KEPT_LEAD_MS / 2;
+    waiting.skipsTime = true;
     try {
       await waiting.drain();
     } finally {

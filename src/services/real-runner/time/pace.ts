@@ -35,12 +35,12 @@ export class Pace {
   readonly #mayBeHeartbeat: (step: ServiceStep) => boolean;
 
   /**
-   * The reply of a Redis script does not show whether the script renewed a lease. So a script counts as a heartbeat, unless `isRoutine`
-   * says that idle services send it too, as they do with polls.
+   * The reply of a Redis script does not show whether the script renewed a lease. So a script counts as a heartbeat, unless `isPoll`
+   * says that it only polls.
    */
-  constructor(coarseness: Coarseness, isRoutine = (_step: ServiceStep): boolean => false) {
+  constructor(coarseness: Coarseness, isPoll = (_step: ServiceStep): boolean => false) {
     this.#coarseness = coarseness;
-    this.#mayBeHeartbeat = (step) => hasEffect(step) || (step.kind === 'script' && !isRoutine(step));
+    this.#mayBeHeartbeat = (step) => hasEffect(step) || (step.kind === 'script' && !isPoll(step));
   }
 
   /** Switches a `by-minute` wait to the faster `coarse` steps. */
