@@ -162,8 +162,9 @@ export class RealStage implements Stage {
     const [{ waiting }, tap] = [this.#session, this.#tap];
     const { slackMs, longestHoldMs } = this.timing;
     const mayBeStarved = (): boolean => tap.heldPollCount > 0 && (limitMs ?? slackMs) >= slackMs;
-    // Operations run in real time. When they all rest, only background work can end the wait.
-    const skipsAtOnce = this.control.heldCount === 0 && [...this.#callers.values()].every(({ isAtRest }) => isAtRest);
+    // Operations run in real time, and a wait without a limit is for an operation. Otherwise, if all calls rest, only jobs can end the wait.
+    const skipsAtOnce =
+      limitMs !== undefined && this.control.heldCount === 0 && [...this.#callers.values()].every(({ isAtRest }) => isAtRest);
     if (!(await waiting.until(() => condition() || mayBeStarved(), limitMs, skipsAtOnce))) return false;
     const endMs = this.nowMs + longestHoldMs;
     // Only short waits see the pauses of a request that keeps asking for the result of its job.
