@@ -162,7 +162,7 @@ export class RealStage implements Stage {
     const [{ waiting }, tap] = [this.#session, this.#tap];
     const { slackMs, longestHoldMs } = this.timing;
     const mayBeStarved = (): boolean => tap.heldPollCount > 0 && (limitMs ?? slackMs) >= slackMs;
-    // Operations run in real time, and a wait without a limit is for an operation. Otherwise, if all calls rest, only jobs can end the wait.
+    // A wait without a limit is for an operation, which runs in real time. If all calls rest, a limited wait is for background work.
     const skipsAtOnce =
       limitMs !== undefined && this.control.heldCount === 0 && [...this.#callers.values()].every(({ isAtRest }) => isAtRest);
     if (!(await waiting.until(() => condition() || mayBeStarved(), limitMs, skipsAtOnce))) return false;
