@@ -18,6 +18,10 @@ export interface OperationCall {
   readonly variant: number;
   /** Of a recorded request that is not sent as it was recorded. */
   readonly variation?: Variation;
+  /** In a replay of the whole recording: the call sends the `next` recorded request, or an `extra` view. */
+  readonly replays?: 'next' | 'extra';
+  /** In such a replay: the request only reads. */
+  readonly isView?: true;
   /** Counts the instances that clients ask, from 0, and beyond these the further workers of their clusters. */
   readonly instance: number;
   /** The time that its background work needs. */
@@ -150,7 +154,40 @@ export interface PeriodicSchedule {
   readonly watchMs?: number;
 }
 
+/** The calls run one after the other on newly started processes, each on its `instance`. The jobs of a change end before the next call. */
+export interface ReplaySchedule {
+  readonly kind: 'replay';
+  /** The name of a fault in `FAULTS`. */
+  readonly fault: 'other-instance' | 'restart' | 'eviction' | 'stale-read';
+  /** The ids of the calls that change data, and of those among them that the fault disturbs. */
+  readonly changes: readonly number[];
+  readonly at: readonly number[];
+  /** The run has the timing that the fault gives, but not the fault. */
+  readonly isReference?: true;
+  /** The time after each disturbed call. */
+  readonly pauseMs?: number;
+  /** An instance does not see the files that another instance writes. */
+  readonly hasOwnDisks?: true;
+  /** The calls of the client that makes the disturbed change, and the values that it sends with that change. */
+  readonly writer?: { readonly calls: readonly number[]; readonly values: readonly string[] };
+}
+
+/** Two instances start on the databases that `setup` has left. The first is held at `aim` until the second has started. */
+export interface StartSchedule {
+  readonly kind: 'start';
+  /** Absent: the second instance starts after the first. */
+  readonly aim?: Aim;
+}
+
+/** Two events arrive in reverse order. An event that is refused is delivered again after the other event. */
+export interface SwapSchedule {
+  readonly kind: 'swap';
+}
+
 export type Schedule =
+  | ReplaySchedule
+  | StartSchedule
+  | SwapSchedule
   | SerialSchedule
   | OverlapSchedule
   | TogetherSchedule
@@ -261,7 +298,7 @@ export interface Outcome {
   readonly prefixAnswers: readonly (Answer & { readonly signatures: readonly string[]; readonly renewals?: readonly string[] })[];
   readonly probeAnswers: readonly Answer[];
   readonly prefixChanges: readonly Change[];
-  /** Present if the rows of an `extrapolation` could not be written. */
+  /** Present if the rows of an `extrapolation` could not be written, or a whole replay has changed too many rows. */
   readonly lacksMadeRows?: true;
   readonly changes: readonly Change[];
   /** In the order of their arrival, for each host. */
@@ -295,6 +332,10 @@ export interface Outcome {
     /** The index of the repeated request, and the statuses of the repetition and its retries. Null if nothing was repeated. */
     readonly repeated: { readonly request: number; readonly statuses: readonly (number | null)[] } | null;
   };
+  /** With `hasOwnDisks`: the files that the disturbed call has written, and that the other instance lacks. */
+  readonly localFiles?: readonly string[];
+  /** Present for a schedule of the kind `start`: the number of rows in each table, and why an instance has not started. */
+  readonly started?: { readonly rowCounts: { readonly [table: string]: number }; readonly failure: string | null };
   /** Present in a program with `prepare`. */
   readonly prepared?: {
     /** What `prepare` has left in `state`. */
@@ -319,6 +360,9 @@ export function hasMissedAim({ schedule }: Experiment, { hit, redelivery }: Outc
   if ('repetition' in schedule) return redelivery?.repeated === null;
   return ('aim' in schedule || schedule.kind === 'overlap' || (schedule.kind === 'together' && schedule.slowRows !== undefined)) && !hit;
 }
+
+/** Whether the experiment runs the whole recording or the whole start, and so needs newly started processes. */
+export const isWholeRun = ({ schedule }: Experiment): boolean => schedule.kind === 'replay' || schedule.kind === 'start';
 
 /** Whether a call is held for a while before anything else runs. The call may then hit a timeout of the service. */
 export const hasLead = ({ schedule }: Experiment): boolean => schedule.kind === 'overlap' && schedule.leadMs > 0;

@@ -11,6 +11,7 @@ export {
   hasHeldDriver,
   hasLead,
   hasMissedAim,
+  isWholeRun,
   type LateJobSchedule,
   MOST_CALLS,
   type OperationCall,
@@ -20,12 +21,15 @@ export {
   type RedeliverySchedule,
   type Refusal,
   type Repetition,
+  type ReplaySchedule,
   type RetrySchedule,
   refusalsIn,
   refusesLogin,
   resultInWords,
   type Schedule,
   type SerialSchedule,
+  type StartSchedule,
+  type SwapSchedule,
   type Turn,
 } from './experiment.ts';
 export { type Mailbox, MailStore } from './mail/mail-store.ts';
@@ -36,7 +40,16 @@ export type { OpenRequest } from './patches/patched-connection.ts';
 export { Patcher } from './patches/patcher.ts';
 export { runPhases } from './phases.ts';
 export { plainValue } from './plain-value.ts';
-export { keyOfStart, LostStart, type RecordedOperation, type RecordedOperations, type StartingState, stateBefore } from './recorded.ts';
+export {
+  keyOfStart,
+  LostStart,
+  type RecordedOperation,
+  type RecordedOperations,
+  type ReplayedRequest,
+  type StartingState,
+  stateBefore,
+  type Webhook,
+} from './recorded.ts';
 export { rehearseOperations } from './rehearsal.ts';
 export { describeReplayFailures } from './replay-failures.ts';
 export {
@@ -45,6 +58,7 @@ export {
   type ExperimentReply,
   type ExperimentRequest,
   type ExperimentWorker,
+  PROGRAM_ABILITIES,
   REAL_TIME_ABILITIES,
   type Runner,
   SKIPPED_TIME_ABILITIES,

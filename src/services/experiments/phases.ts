@@ -9,7 +9,7 @@
 
 import { type Change, extrapolate, TooManyChanges } from '../database-changes/index.ts';
 import { renewsSession, resultKeyOf } from '../steps/index.ts';
-import { type Answer, type Experiment, firstIdOf, type OperationCall, type Outcome, type Schedule } from './experiment.ts';
+import { type Answer, type Experiment, firstIdOf, isWholeRun, type OperationCall, type Outcome, type Schedule } from './experiment.ts';
 import { Group } from './schedules.ts';
 import type { GroupResult, Stage } from './stage.ts';
 import { copyState } from './state/test-state.ts';
@@ -26,11 +26,14 @@ async function callAlone(stage: Stage, call: OperationCall, state: unknown): Pro
 
 type PrefixOutcome = Pick<Outcome, 'prefixAnswers' | 'prefixChanges' | 'lacksMadeRows'>;
 
-/** Null if a probe with made rows or a made amount has changed too much. That must not end the search. */
-function takeChanges({ contents }: Stage, { prefix, calls }: Experiment): Promise<readonly Change[] | null> {
+/** Null if a whole replay, or a probe with made rows or a made amount, has changed too much. That must not end the search. */
+function takeChanges({ contents }: Stage, experiment: Experiment): Promise<readonly Change[] | null> {
+  const { prefix, calls } = experiment;
   const isProbe = calls.length === 1 && [...prefix, ...calls].some(({ extrapolation, variation }) => extrapolation ?? variation);
   const changes = contents.takeChanges();
-  return isProbe ? changes.catch((error) => (error instanceof TooManyChanges ? null : Promise.reject(error))) : changes;
+  return isProbe || isWholeRun(experiment)
+    ? changes.catch((error) => (error instanceof TooManyChanges ? null : Promise.reject(error)))
+    : changes;
 }
 
 async function runPrefix(stage: Stage, experiment: Experiment): Promise<PrefixOutcome> {
@@ -82,7 +85,8 @@ export async function runPhases(stage: Stage, experiment: Experiment, runFault?:
   const prefixStartMs = stage.dateMs;
   const ofPrefix = await runPrefix(stage, experiment);
   const tables = calls.every((call) => call.tables !== undefined) ? calls.flatMap((call) => call.tables ?? []) : undefined;
-  await contents.spreadCounters(firstIdOf(experiment), tables);
+  // A recording may rely on the ids that its rows got when it was made.
+  if (!isWholeRun(experiment)) await contents.spreadCounters(firstIdOf(experiment), tables);
   const stateOfProbes = copyState(stage.state);
 
   const startMs = stage.dateMs;

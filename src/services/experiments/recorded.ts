@@ -10,6 +10,36 @@ export interface StartingState {
   readonly rival?: Rival;
 }
 
+/** A request that another system sends at least once, and in any order. */
+export interface Webhook {
+  /** What it was recognized by, such as `its header stripe-signature`. */
+  readonly sign: string;
+  /** Equal for the events about one object. Absent if the event names no object. */
+  readonly object?: string | undefined;
+  /** The fields with its times and versions, by their paths. */
+  readonly clocks: { readonly [path: string]: string };
+}
+
+/** A request in the replay of the whole recording. */
+export interface ReplayedRequest {
+  readonly name: string;
+  /** The same for requests to one route or procedure. */
+  readonly kind: string;
+  /** Its method and path. */
+  readonly request: string;
+  /** A `view` only reads. `other` is a write that was refused or is skipped. */
+  readonly role: 'change' | 'view' | 'other';
+  /** Present for a view that is added: to warm the other instance, after the change that it precedes, or at the end. */
+  readonly extra?: 'warming' | 'again' | 'last' | undefined;
+  /** Equal for the requests of one session. Empty without any cookie, token or header that names a user. */
+  readonly client: string;
+  /** The values in its body, without secrets. */
+  readonly typedValues: readonly string[];
+  readonly isLogin: boolean;
+  readonly mustSucceed: boolean;
+  readonly fillsCache: boolean;
+}
+
 export interface RecordedOperation {
   readonly name: string;
   /** Its method and path. */
@@ -30,6 +60,7 @@ export interface RecordedOperation {
   readonly isPageView?: boolean;
   /** It sends an authorization code, which works once. After a fault its client logs in anew, and does not retry. */
   readonly isSingleUse?: true;
+  readonly webhook?: Webhook | undefined;
   /** Present if it came too late, as for the last seat. It races only with the first of these operations without which it works. */
   readonly winners?: readonly string[];
 }
@@ -44,6 +75,8 @@ export interface RecordedOperations {
   readonly notTested: readonly string[];
   /** The state at the end, in which operations that were written by hand find the recorded data. Absent: there is none. */
   readonly end?: StartingState;
+  /** Absent if the recording cannot be replayed as a whole. */
+  readonly whole?: { readonly requests: readonly ReplayedRequest[] };
   /** The states in which both operations may succeed, the likeliest first. Empty if they are not to overlap. */
   startsOf(earlier: string, later: string): readonly StartingState[];
   /** The name of the login on which a request relies. */

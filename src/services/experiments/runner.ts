@@ -50,8 +50,12 @@ export type Ability =
   | 'together'
   | 'slow-rows'
   | 'redelivery'
+  | 'replay'
+  | 'start'
   | 'skip-time';
 export const REAL_TIME_ABILITIES: readonly Ability[] = ['kill', 'reset', 'fail', 'jobs', 'together', 'slow-rows', 'redelivery'];
+/** The abilities that real processes have only for some programs: with a recording, with a start that writes, and with a replica. */
+export const PROGRAM_ABILITIES: readonly Ability[] = ['replay', 'start', 'lag'];
 /** The additional abilities of real processes when time can be skipped. */
 export const SKIPPED_TIME_ABILITIES: readonly Ability[] = ['stall', 'timeout', 'periodic'];
 

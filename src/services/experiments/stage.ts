@@ -71,6 +71,26 @@ export interface Stage {
     /** Waits until a job that was queued with a delay has run. */
     awaitStart(job: string): Promise<number>;
   };
+  /** Present with the ability `replay`. */
+  readonly replays?: {
+    /** Waits until the workers have run the jobs that are queued. */
+    drain(): Promise<void>;
+    /** Kills all instances, and starts them again. */
+    restart(): Promise<void>;
+    /** Shows the files of that instance, and hides what the others have written. Resolves with the paths that this changes. */
+    useDiskOf(instance: number): Promise<readonly string[]>;
+    /** Catches the replicas up and holds their replication, or ends that hold. */
+    holdReplication(isHeld: boolean): Promise<void>;
+  };
+  /** Present with the ability `start`. */
+  readonly starts?: {
+    /** Stops the instances that clients ask, on the databases that `setup` has left. */
+    clear(): Promise<void>;
+    /** Resolves with null when the instance is ready, or else with the reason for which it has not started. */
+    start(instance: number): Promise<string | null>;
+    /** Comes last. Resolves with the number of rows in each table. */
+    countRows(): Promise<{ readonly [table: string]: number }>;
+  };
   /** Waits for `ms` only, so a statement or request may still be running afterwards. */
   pause(ms: number): Promise<void>;
   /** Resolves with false if the time is up first. */
@@ -83,4 +103,4 @@ export interface Stage {
   recover(): Promise<void>;
 }
 
-export type GroupResult = Pick<Outcome, 'answers' | 'hit' | 'heldMs' | 'wasBlocked' | 'redelivery'>;
+export type GroupResult = Pick<Outcome, 'answers' | 'hit' | 'heldMs' | 'wasBlocked' | 'redelivery' | 'localFiles' | 'started'>;

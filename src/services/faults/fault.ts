@@ -7,16 +7,19 @@ import type {
   GroupResult,
   OperationCall,
   Outcome,
+  ReplayedRequest,
+  ReplaySchedule,
   Schedule,
   Stage,
   Timing,
   Turn,
+  Webhook,
   Work,
 } from '../experiments/index.ts';
 import type { ServiceStep } from '../steps/index.ts';
 
 /** The kinds of finding that only faults produce. They are prefixes of finding names, so they must not change. */
-export const faultFindingKinds = ['retry', 'late', 'redelivery', 'periodic'] as const;
+export const faultFindingKinds = ['instance', 'cache', 'replica', 'start', 'retry', 'late', 'redelivery', 'order', 'periodic'] as const;
 export type FaultCause =
   | 'expired lock'
   | 'stale replica'
@@ -32,9 +35,16 @@ export type FaultCause =
   | 'job before commit'
   | 'job never queued'
   | 'stuck job'
-  | 'late job';
+  | 'late job'
+  | 'stale instance'
+  | 'file on one disk'
+  | 'state in memory'
+  | 'cache not cleared'
+  | 'replica behind'
+  | 'concurrent start'
+  | 'events out of order';
 
-export type FaultPlaceKind = 'stall' | 'failure' | 'periodic' | 'late';
+export type FaultPlaceKind = 'stall' | 'failure' | 'periodic' | 'late' | 'instance' | 'restart' | 'eviction' | 'lag' | 'start' | 'order';
 
 /** An experiment with its outcome. */
 export interface Trial<S extends Schedule = Schedule> {
@@ -81,9 +91,10 @@ export interface CallFault<S extends Schedule = Schedule> extends Fault {
   /**
    * `interrupts`: the call may fail, and is then retried. `repeats`: a request is redelivered, which requires `atLeastOnce`.
    * `delays`: a job of the call runs after a second call.
-   * `waits`: only time passes. The cases are generated once per program, not per operation.
+   * `waits`: only time passes. `replays`: the whole recording or the whole start runs again. For these two, the cases are generated once
+   * per program, not per operation.
    */
-  readonly effect: 'interrupts' | 'repeats' | 'delays' | 'waits';
+  readonly effect: 'interrupts' | 'repeats' | 'delays' | 'waits' | 'replays';
   /** If undefined, the fault's findings are named like those of an overlap. */
   readonly findingKind: (typeof faultFindingKinds)[number] | undefined;
   /** Generates and attempts the fault's experiments for one operation. */
@@ -104,6 +115,8 @@ export interface FaultDiagnosis extends Readonly<Record<'first' | 'harmful', Ser
   readonly kind: FaultCause;
   /** A step of the second call. */
   readonly rival?: ServiceStep | undefined;
+  /** For a cause that spans two requests: the request that changes data, and the later request that misses the change. */
+  readonly calls?: readonly [OperationCall, OperationCall] | undefined;
 }
 
 export interface FaultWords {
@@ -156,6 +169,8 @@ export interface FaultSearch extends Attempts {
   groupsBefore(other: OperationProfile): readonly Experiment[];
   /** Whether no worker has started the job so far. False for a plain message, which may be meant for another service. */
   isWaiting(job: NonNullable<ServiceStep['queues']>): boolean;
+  webhookOf(operation: string): Webhook | undefined;
+  readonly replays: Replays;
   /** Builds an experiment without calls. Its prefix has each operation that adds or changes data. */
   afterAllOperations(): Experiment;
   /** Runs an experiment without judging it. */
@@ -169,6 +184,42 @@ export interface FaultSearch extends Attempts {
   losesOnlyAnswer(alone: Trial, step: ServiceStep): boolean;
   /** Records the background steps of this outcome as the steps of a process start-up. */
   learnStartUp(outcome: Outcome): void;
+}
+
+/** Which parts of two replays are compared. */
+export interface ReplayScope {
+  /** Names as in the `writes` of a step. */
+  readonly ignoredData?: readonly string[];
+  /** The calls whose answers are compared. Absent: all. */
+  readonly comparedIds?: readonly number[];
+  /** The fault brings the right answer to light, so the report describes the undisturbed run as wrong. */
+  readonly isReferenceWrong?: boolean;
+}
+
+export interface ReplayDifference<Objection> {
+  /** The calls whose answers differ, in their order. */
+  readonly wrongIds: readonly number[];
+  /** Stored data or outside calls differ, and not merely because a request has failed. */
+  readonly hasWrongData: boolean;
+  /** The tables, keys, hosts and requests that differ. */
+  readonly places: readonly string[];
+  /** `remark` ends the headline. */
+  objection(remark?: string): Objection;
+}
+
+/** What the search provides to the faults that replay the whole recording. They share this object. */
+export interface Replays {
+  /** Empty without a recording. The request at index `i` is the call with the id `i + 1` in `experiment`. */
+  readonly requests: readonly ReplayedRequest[];
+  readonly experiment: Experiment;
+  readonly isQuick: boolean;
+  /** Clients can ask two instances. */
+  readonly hasTwoFronts: boolean;
+  /** A fault has found that a login lives in the memory of one instance. */
+  needsOneInstance: boolean;
+  compare(trial: Trial, reference: Trial, scope?: ReplayScope): Work<ReplayDifference<unknown> | null>;
+  /** Judges a replay, unless it differs only where an earlier replay has differed. */
+  attempt(replay: Trial<ReplaySchedule>['experiment'], scopeOf?: (trial: Trial, reference: Trial) => ReplayScope): Work<void>;
 }
 
 /** Compares the run with the fault against other runs, and ignores noise and excused differences. */
@@ -192,6 +243,13 @@ export interface Oracle<Objection> {
   expectEffectsOf(reference: Trial): Work<Objection | null>;
   /** Expects that a late job neither undoes what the second call did in `reference`, nor fails. */
   expectLaterChangesKept(reference: Trial): Work<Objection | null>;
+  /** Expects the data of `inOrder`. What the `older` event alone adds or sends may be missing, because a handler may skip that event. */
+  expectEndStateOf(inOrder: Trial, older: Trial): Work<Objection | null>;
+  compareReplays(trial: Trial, reference: Trial, scope?: ReplayScope): Work<ReplayDifference<Objection> | null>;
+  /** Whether minutes can pass quickly. */
+  readonly skipsTime: boolean;
+  /** Whether a difference of this kind goes to review. If so, the fault raises no objection. */
+  excuses(id: 'old-answer'): boolean;
   fail(reference: Trial, failure: FaultFailure): Objection;
 }
 
@@ -202,6 +260,8 @@ export type FaultFailure = { readonly [part in 'name' | 'place' | 'summary' | 'h
 export interface BlameableSteps extends Readonly<Record<'path' | 'before' | 'after', readonly ServiceStep[]>> {
   /** The write or outside call that was duplicated. */
   readonly repeated: ServiceStep | undefined;
+  /** In a replay of the whole recording: the first call whose answer is wrong. */
+  readonly wrongId?: number | undefined;
   readonly hasMoreMissingThanExtra: boolean;
   /** A row still has an in-progress value, such as `processing`. */
   readonly hasStuckRow: boolean;

@@ -3,12 +3,16 @@ export type {
   Attempts,
   CallFault,
   FaultCause,
+  FaultDiagnosis,
   FaultFailure,
   FaultPlaceKind,
   FaultWords,
   OperationProfile,
   Oracle,
   OverlapFault,
+  ReplayDifference,
+  ReplayScope,
+  Replays,
   Trial,
 } from './fault.ts';
 export { faultFindingKinds } from './fault.ts';
@@ -16,6 +20,7 @@ export { isWriting } from './interruption.ts';
 export { queueingWithoutCommit } from './interruption-causes.ts';
 export { splitAtLateJob } from './late-job.ts';
 export { noRequestToRepeat } from './redelivery/cases.ts';
+export { referenceOf } from './replay.ts';
 export {
   CALL_FAULTS,
   FAULTS,
@@ -23,8 +28,10 @@ export {
   faultsAskedBy,
   interruptedJobOf,
   isKindOfRepetition,
+  isKindOfReplay,
   needsOfExperiment,
   OVERLAP_FAULTS,
   overlapFaultOf,
+  repeatsWebhooks,
 } from './table.ts';
 export { isFenced } from './takeover.ts';

@@ -1,19 +1,25 @@
 /** The table of faults. */
 import type { Ability, Experiment } from '../experiments/index.ts';
+import { eviction } from './eviction.ts';
 import type { CallFault, Fault, OverlapFault } from './fault.ts';
 import { kill } from './kill.ts';
 import { lag } from './lag.ts';
 import { lateJob } from './late-job.ts';
 import { lostAck } from './lost-ack.ts';
 import { lostCommit } from './lost-commit.ts';
+import { otherInstance } from './other-instance.ts';
 import { outage } from './outage.ts';
 import { periodic } from './periodic.ts';
 import { inPeriodicJobs } from './periodic-interruption.ts';
 import { redelivery } from './redelivery.ts';
 import { reset } from './reset.ts';
+import { restart } from './restart.ts';
 import { serializationFailure } from './serialization-failure.ts';
+import { staleRead } from './stale-read.ts';
 import { stall } from './stall.ts';
 import { stalledOverlap } from './stalled-overlap.ts';
+import { startTogether } from './start-together.ts';
+import { swap } from './swap.ts';
 import { timeout } from './timeout.ts';
 
 /** In the order in which they are tried. */
@@ -30,6 +36,12 @@ export const FAULTS: readonly (CallFault | OverlapFault)[] = [
   lostCommit,
   stalledOverlap,
   redelivery,
+  swap,
+  otherInstance,
+  eviction,
+  restart,
+  staleRead,
+  startTogether,
   periodic,
   ...[stall, outage, serializationFailure, lostCommit].map(inPeriodicJobs),
 ];
@@ -47,6 +59,13 @@ export const interruptedJobOf = ({ schedule }: Experiment): string | undefined =
 /** Whether findings of this kind come from a repeated request. */
 export const isKindOfRepetition = (kind = ''): boolean =>
   CALL_FAULTS.some(({ effect, findingKind }) => effect === 'repeats' && findingKind === kind);
+
+/** Whether findings of this kind come from a replay of the whole recording or the whole start. Their names have no operations. */
+export const isKindOfReplay = (kind = ''): boolean =>
+  CALL_FAULTS.some(({ effect, findingKind }) => effect === 'replays' && findingKind === kind);
+
+/** Whether these faults ask for recorded webhooks to be delivered at least once. */
+export const repeatsWebhooks = (names: readonly string[]): boolean => names.includes(swap.name);
 
 /** The names of the faults that these entries of `faults` enable. With `abilities`, only faults that the runner supports. */
 export function faultsAskedBy(entries: readonly string[], abilities?: readonly Ability[]): readonly string[] {

@@ -1,5 +1,6 @@
 /** The requests of a finding and its cause as text: the statements that conflict, each with its line of source code. */
 import { cutTo, wrap } from '../../verdicts/report/index.ts';
+import { isKindOfReplay } from '../faults/index.ts';
 import { type BlamedStatement, type DescribedFinding, type FindingRequest, headlineOf } from '../race-search/index.ts';
 
 const INDENT = '  ';
@@ -22,11 +23,14 @@ function describeRequest({ operation, route }: FindingRequest): string {
   return route.toLowerCase().split('/').includes(operation.toLowerCase()) ? route : `${route} (${operation})`;
 }
 
+/** Whether the finding's requests run one after the other. */
+const isSequence = ({ kind }: DescribedFinding): boolean => kind === 'late' || kind === 'order' || isKindOfReplay(kind);
+
 /** Such as `Two requests POST /pay overlap`. Null for a finding of a seed. */
 export function describeRequests(finding: DescribedFinding): string | null {
   const all = (finding.requests ?? []).filter(({ isEarlier }) => !isEarlier).map(describeRequest);
   const distinct = [...new Set(all)];
-  if (finding.kind === 'late') return all.join(', then ');
+  if (isSequence(finding)) return all.join(', then ') || null;
   if (all.length < 2) return all[0] ?? null;
   return distinct.length === 1 ? `${all.length === 2 ? 'Two' : 'Three'} requests ${all[0]} overlap` : `${distinct.join(' and ')} overlap`;
 }
@@ -38,6 +42,8 @@ export const describeHarm = (finding: DescribedFinding): string => [describeRequ
 export function describeSender(finding: DescribedFinding, { operation, role, isBackground, job }: BlamedStatement): string {
   const { requests = [], cause } = finding;
   if (finding.kind === 'periodic') return 'periodic job';
+  if (finding.kind === 'start') return role === 'rival' ? 'second instance' : 'first instance';
+  if (isSequence(finding) && finding.kind !== 'late') return job === undefined ? operation : `job ${job}`;
   const own = requests.filter((request) => request.operation === operation);
   const comesFirst = (role === 'rival') === (cause?.statements[0]?.role === 'rival');
   const isFirstOfJob = comesFirst || cause?.kind === 'job before commit';

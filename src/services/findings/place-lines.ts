@@ -12,6 +12,12 @@ const KINDS = {
   failure: 'a failure of the step',
   late: 'a late start of the job with the step',
   periodic: 'the periodic job with the step',
+  instance: 'another instance after the change',
+  restart: 'a restart after the change',
+  eviction: 'an empty cache after the change',
+  lag: 'a lagging replica after the change',
+  start: 'a second start during the check',
+  order: 'the late arrival of the change',
 } as const;
 
 /** Such as `pay (POST /pay): the read at shop.py:17`. */
@@ -19,7 +25,7 @@ export function describePlace({ kind, operations, request, statement, source }: 
   const [first, ...others] = operations;
   const requests = `${first}${request === null ? '' : ` (${request})`}${others.length === 0 ? '' : ` and ${others.length} more`}`;
   const where = source === null ? `\`${statement}\`` : `at ${source.file}:${source.line}`;
-  return `${requests}: ${KINDS[kind]} ${where}`;
+  return `${requests}: ${KINDS[kind]}${statement === '' ? '' : ` ${where}`}`;
 }
 
 export function describeState({ state, finding, review, obstacle }: Place): string {

@@ -1,7 +1,7 @@
 /** Validates the user's options for the serial comparison. */
 import { LightconeError } from '../../base/core/index.ts';
 import { type CheckedOperations, MOST_OPERATIONS } from '../definition/index.ts';
-import { KINDS_WITH_OPERATIONS, parseFindingName } from '../race-search/index.ts';
+import { KINDS_WITH_OPERATIONS, namesWholeProgram, parseFindingName } from '../race-search/index.ts';
 
 type NamedOperations = { readonly name: string; readonly operations: object } & Pick<CheckedOperations, 'recording'>;
 
@@ -19,7 +19,13 @@ export function checkOperationCount(program: NamedOperations): void {
 
 /** Throws LC_USAGE unless the comparison can give a finding of that name. */
 export function checkOnly(only: string | undefined, { operations }: NamedOperations): void {
-  if (only === undefined || /^(crash|stays-down|periodic)(:|$)/.test(only) || parseFindingName(only, { operations }) !== null) return;
+  if (
+    only === undefined ||
+    /^(crash|stays-down)(:|$)/.test(only) ||
+    namesWholeProgram(only) ||
+    parseFindingName(only, { operations }) !== null
+  )
+    return;
   const [kind = '', label = ''] = only.split(':');
   const named = KINDS_WITH_OPERATIONS.includes(kind) && label !== '' ? label.split('+') : [];
   const missing = named.find((name) => !Object.hasOwn(operations, name));

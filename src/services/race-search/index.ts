@@ -1,7 +1,7 @@
 /** The serial comparison: which experiment comes next, the judge, and its findings. */
 
 export type { Refusal } from '../experiments/index.ts';
-export { KINDS_WITH_OPERATIONS, parseFindingName } from './cases/named-finding.ts';
+export { KINDS_WITH_OPERATIONS, namesWholeProgram, parseFindingName } from './cases/named-finding.ts';
 export {
   type ComparisonFinding,
   type DescribedFinding,

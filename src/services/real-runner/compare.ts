@@ -1,10 +1,17 @@
 /** Runs the serial comparison in a session, and adds what only real processes know to its result. */
+import { groupBy } from '../../base/core/index.ts';
 import { intersects } from '../dependencies/index.ts';
-import { type Experiment, type Outcome, type RecordedOperations, SKIPPED_TIME_ABILITIES } from '../experiments/index.ts';
-import { FAULTS } from '../faults/index.ts';
+import {
+  type Experiment,
+  type Outcome,
+  type RecordedOperation,
+  type RecordedOperations,
+  SKIPPED_TIME_ABILITIES,
+} from '../experiments/index.ts';
+import { FAULTS, repeatsWebhooks } from '../faults/index.ts';
 import { Comparison, type ComparisonFinding, type ComparisonResult, hasPendingRemedy } from '../race-search/index.ts';
 import { hasEffect } from '../steps/index.ts';
-import { Limits, type ObservedRunner } from './limits.ts';
+import { Limits, listed, type ObservedRunner } from './limits.ts';
 import { compareInSessions } from './parallel/compare-in-sessions.ts';
 import type { RealFinding, RealResult, SearchOptions, TimelineStep } from './results.ts';
 import { RealRunner } from './run/runner.ts';
@@ -51,6 +58,13 @@ function describeMissingSkips(
     : { gaps: [], notTested: [withoutSkipping] };
 }
 
+function describeWebhooks(webhooks: readonly RecordedOperation[]): readonly string[] {
+  return Array.from(
+    groupBy(webhooks, ({ request, webhook }) => `${request} was taken for a webhook because of ${webhook?.sign}`),
+    ([route, events]) => `${route}, so its events may come twice and in another order (${listed(events.map(({ name }) => name))})`,
+  );
+}
+
 export async function compare(
   session: Session,
   runner: ComparedRunner,
@@ -69,6 +83,8 @@ export async function compare(
     repeats: evidence.repeats ?? { seen: 1, tried: 1 },
     timeline: timelineOf(session, evidence),
   });
+  const webhooks = repeatsWebhooks(options.interruptions) ? (recorded?.operations.filter(({ webhook }) => webhook) ?? []) : [];
+  const atLeastOnce = [...new Set([...program.atLeastOnce, ...webhooks.map(({ name }) => name)])];
   let beforeTrials: RealResult | undefined;
   const resultNow = (): RealResult => {
     const { result } = comparison;
@@ -82,7 +98,12 @@ export async function compare(
     const skipping = describeMissingSkips(limits, result, options);
     return {
       ...result,
-      notes: [...result.notes, ...limits.notes, ...(lacksLines ? [explainMissingLines(deployment.instances, program.services)] : [])],
+      notes: [
+        ...result.notes,
+        ...describeWebhooks(webhooks),
+        ...limits.notes,
+        ...(lacksLines ? [explainMissingLines(deployment.instances, program.services)] : []),
+      ],
       findings: result.findings.map(withRun),
       // Data that is not compared explains the other gaps.
       gaps: [...new Set([...sqliteGaps, ...(seesNoData ? [] : result.gaps), ...limits.gaps, ...skipping.gaps])],
@@ -92,7 +113,7 @@ export async function compare(
     };
   };
   // A `check` is not run here, so it cannot make up for operations without effects.
-  const compared = { ...program, recorded, check: undefined, compare: true, comparesRedelivery: program.atLeastOnce.length > 0 };
+  const compared = { ...program, recorded, atLeastOnce, check: undefined, compare: true, comparesRedelivery: atLeastOnce.length > 0 };
   const comparison: Comparison = new Comparison(compared, runner, {
     ...options,
     // Without a database, no statement shows a candidate. A service may open SQLite only with its first request.

@@ -23,6 +23,8 @@ import { isOfSessionOrCache } from './roles.ts';
 import { Branch } from './variations/branch.ts';
 import { Rivals } from './variations/rivals.ts';
 import { Sessions } from './variations/sessions.ts';
+import { findWebhook } from './webhooks.ts';
+import { WholeReplay } from './whole-replay.ts';
 
 const FIELD = 'lightcone.replay';
 const MOST_NAMED = 5;
@@ -77,6 +79,8 @@ export class RecordedProgram implements RecordedOperations {
   readonly #options = new Map<string, RequestOptions>();
   /** The latest answer of each operation, for a call that names that operation in `follows`. */
   readonly #latestAnswers = new Map<string | undefined, readonly [PlannedRequest, ReplayedAnswer]>();
+  readonly #planWholeReplay: () => WholeReplay;
+  #whole: WholeReplay | undefined;
   #knownRivals: Rivals | undefined;
   #sessions: Sessions | undefined;
 
@@ -84,13 +88,14 @@ export class RecordedProgram implements RecordedOperations {
     this.#sendHook = sendHook;
     this.#plan = planReplay(entries, takenNames);
     this.#isSkipped = isSkipped;
+    this.#planWholeReplay = () => new WholeReplay(entries, takenNames, isSkipped, sendHook);
     const { requests, ambientEffects } = this.#plan;
     const ambientPlaces = ambientEffects.map(({ place }) => place);
     const namesOf = (matches: (request: PlannedRequest) => boolean): readonly string[] => requests.filter(matches).map(({ name }) => name);
     const chosen = requests.filter(({ isOperation, name, winners }) => (isOperation || winners.length > 0) && !isSkipped(name));
     const views = new Set(namesOf(isPageView));
     this.operations = chosen.map(
-      ({ name, entry: { request, effects, variables }, isRefused, isAction, isLogin, isLogout, hasOwnEffects, winners }) => ({
+      ({ name, entry: { request, effects, variables }, isRefused, isAction, isLogin, isLogout, hasOwnEffects, winners }, i) => ({
         name,
         request: describeRequest(request),
         selectors: selectorsOf(request),
@@ -100,6 +105,7 @@ export class RecordedProgram implements RecordedOperations {
         places: effects?.flatMap(({ kind, place }) => (kind === 'cache' || ambientPlaces.includes(place) ? [] : place)),
         isPageView: views.has(name),
         ...(isCallback(request) && { isSingleUse: true as const }),
+        webhook: findWebhook(chosen[i] as PlannedRequest),
         isRefusal: isRefused,
         mustChangeData: isAction && hasOwnEffects,
         ...(winners.length > 0 && { isRefusal: false, mustChangeData: true, winners: winners.map((winner) => winner.name) }),
@@ -126,6 +132,11 @@ export class RecordedProgram implements RecordedOperations {
         ? []
         : [`races between different reading requests in ${listNames(ambientPlaces)}, which several of them change`]),
     ];
+  }
+
+  get whole(): WholeReplay {
+    this.#whole ??= this.#planWholeReplay();
+    return this.#whole;
   }
 
   get #rivals(): Rivals {

@@ -29,6 +29,11 @@ const TOKEN_PARAMETER = /[?&]\w*(token|code|signature)=[^&]{6}/i;
 /** Of the reading requests of one kind that change data, so many become operations. */
 const MOST_PATHS = 3;
 
+/** A reading request keeps such a key for its own sake, and not as a copy of stored data. */
+const NO_CACHE = /sess|rate|limit|throttl|lock|csrf|nonce/i;
+/** Of the reading requests that fill one cache, so many become operations. */
+const MOST_FILLS = 4;
+
 const keyOf = ({ kind, place }: Effect): string => `${kind} ${place}`;
 
 export const isOfSessionOrCache = ({ kind, place }: Effect): boolean => kind === 'cache' || /sess/i.test(place);
@@ -42,6 +47,9 @@ export class Roles {
   /** For each effect of a reading request: the first requests that had it, by their kinds and paths. */
   readonly #readers = new Map<string, Map<string, Map<string, Entry>>>();
   readonly #firstReaders = new Map<string, Entry>();
+  /** For each cache: the first request that filled it after each kind of write. */
+  readonly #fills = new Map<string, Map<string, Entry>>();
+  #latestWrite = '';
   /** The paths of the links in mail that have a token. */
   readonly #links = new Set<string>();
 
@@ -85,7 +93,11 @@ export class Roles {
     const role = { name: this.#claim(givenName ?? wanted), kind, isReading: reads, isAction, isRefused, isLogin, isLogout };
     this.#roles.set(entry, role);
     for (const link of entry.mail.flatMap(({ links }) => links)) if (/[\w-]{16}/.test(pathnameOf(link))) this.#links.add(pathnameOf(link));
+    if (isAction) this.#latestWrite = kind;
     for (const effect of isAction ? [] : effects) {
+      const fills = getOrCreate(this.#fills, keyOf(effect), () => new Map());
+      if (effect.kind === 'cache' && !NO_CACHE.test(effect.place) && fills.size < MOST_FILLS)
+        getOrCreate(fills, this.#latestWrite, () => entry);
       const paths = getOrCreate(
         getOrCreate(this.#readers, keyOf(effect), () => new Map()),
         kind,
@@ -111,7 +123,8 @@ export class Roles {
     if (isRefused && (own.length === 0 || entry.response.status >= 500)) return false;
     // One reading request stands for all that have an ambient effect, which may be a quota.
     const isFirstWith = (effect: Effect): boolean => this.#firstReaders.get(keyOf(effect)) === entry && !isOfSessionOrCache(effect);
-    if (effects.some(isFirstWith)) return true;
+    const fillsCache = (effect: Effect): boolean => [...(this.#fills.get(keyOf(effect))?.values() ?? [])].includes(entry);
+    if (effects.some(isFirstWith) || effects.some(fillsCache)) return true;
     return isReading
       ? own.some((effect) => isAction || this.#readers.get(keyOf(effect))?.get(kind)?.get(entry.request.path) === entry)
       : effects.length > 0;

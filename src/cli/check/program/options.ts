@@ -1,6 +1,6 @@
 /** The options of `check` for a program with `operations`, and what they ask of the search. */
 import { allProgramFaults, type ProgramFault } from '../../../services/definition/index.ts';
-import { REAL_TIME_ABILITIES, SKIPPED_TIME_ABILITIES } from '../../../services/experiments/index.ts';
+import { PROGRAM_ABILITIES, REAL_TIME_ABILITIES, SKIPPED_TIME_ABILITIES } from '../../../services/experiments/index.ts';
 import { faultsAskedBy } from '../../../services/faults/index.ts';
 import { acceptOption, databaseOption, faultsAsked, pullRequestOptions, quickOption, untilMs } from '../../findings/search-options.ts';
 import { type Arguments, usageError } from '../../shell/arguments.ts';
@@ -10,7 +10,7 @@ import type { Option } from '../../shell/verb.ts';
 
 export const DEFAULT_LIMIT_MS = 30 * 60_000;
 const MOST_INSTANCES = 15;
-const ABILITIES = [...REAL_TIME_ABILITIES, ...SKIPPED_TIME_ABILITIES];
+const ABILITIES = [...REAL_TIME_ABILITIES, ...SKIPPED_TIME_ABILITIES, ...PROGRAM_ABILITIES];
 
 export const programOptions: readonly Option[] = [
   quickOption,
@@ -18,7 +18,7 @@ export const programOptions: readonly Option[] = [
     name: 'faults',
     kind: 'text',
     value: 'KINDS',
-    summary: 'all, none, or a list of kill, reset, delay, outage, terminate and calendar; default: the faults of the definition',
+    summary: 'all, none, or a list such as kill,delay,deploy; default: the faults of the definition',
   },
   {
     name: 'until',

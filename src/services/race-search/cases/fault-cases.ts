@@ -8,6 +8,7 @@ import type { ServiceStep } from '../../steps/index.ts';
 import { needsOf, type Profile } from '../survey/survey.ts';
 import { isEarlyOccurrence } from '../terms/statements.ts';
 import { type CaseContext, mergeActions, probesFor } from './context.ts';
+import { type ReplayExtent, replaysOf } from './replay-cases.ts';
 
 /**
  * A restart after the last write of a single request only loses the answer, as a serial run can. That does not hold if the process keeps
@@ -49,8 +50,14 @@ function groupsBefore({ survey }: CaseContext, first: Profile, second: Profile):
   return [...starts.candidatesOf(a, b).slice(0, 1), stateBefore(a)].map((start) => ({ ...group, calls: following, start }));
 }
 
-export function* faultCases(context: CaseContext, profile: Profile, faults: readonly CallFault[]): Work<void> {
+export function* faultCases(
+  context: CaseContext,
+  profile: Profile,
+  faults: readonly CallFault[],
+  extent: ReplayExtent = 'all',
+): Work<void> {
   const { survey, outcomes } = context;
+  const replays = replaysOf(context, extent);
   for (const fault of faults)
     yield* fault.cases({
       ...context,
@@ -66,6 +73,8 @@ export function* faultCases(context: CaseContext, profile: Profile, faults: read
       },
       groupsBefore: (other) => groupsBefore(context, profile, survey.profileOf(other.operation)),
       isWaiting: ({ name, library }) => !survey.knowledge.effects.startedJobs.has(name) && library !== PLAIN_MESSAGES,
+      webhookOf: (operation) => survey.starts.recorded?.operations.find(({ name }) => name === operation)?.webhook,
+      replays,
       afterAllOperations: () => afterAllOperations(context),
       run: (experiment) => outcomes.of(experiment),
       stepsOf: (outcome) => survey.stepsOf(outcome),

@@ -1,5 +1,5 @@
 /** Reads the name of a finding, as the user gives it in `only`. */
-import { faultFindingKinds } from '../../faults/index.ts';
+import { faultFindingKinds, isKindOfReplay } from '../../faults/index.ts';
 
 export interface NamedFinding {
   readonly name: string;
@@ -13,13 +13,16 @@ export interface NamedFinding {
 /** Whether this is the name of a periodic finding, which contains a service instead of operations. */
 export const namesPeriodicWork = (name = ''): boolean => /^periodic(:|$)/.test(name);
 
-/** Splits a name such as `periodic:SERVICE:PLACE`. Returns null for any other name. */
-export function parsePeriodicName(name = ''): NamedFinding | null {
-  const [kind = '', , ...place] = name.split(':');
-  return namesPeriodicWork(kind) ? { name, kind, operations: [], suffix: place.join(':') } : null;
+/** Whether the finding belongs to the whole program, so that its name contains no operations. */
+export const namesWholeProgram = (name = ''): boolean => namesPeriodicWork(name) || isKindOfReplay(name.split(':', 1)[0]);
+
+/** Splits a name such as `periodic:SERVICE:PLACE` or `instance:PLACE`. Returns null for a name with operations. */
+export function parseProgramName(name = ''): NamedFinding | null {
+  const [kind = '', ...rest] = name.split(':');
+  return namesWholeProgram(kind) ? { name, kind, operations: [], suffix: rest.slice(Number(namesPeriodicWork(kind))).join(':') } : null;
 }
 
-export const KINDS_WITH_OPERATIONS = ['race', ...faultFindingKinds.filter((kind) => !namesPeriodicWork(kind)), 'answer', 'error'];
+export const KINDS_WITH_OPERATIONS = ['race', ...faultFindingKinds.filter((kind) => !namesWholeProgram(kind)), 'answer', 'error'];
 
 /** The name of an operation may itself contain `+` and `:`, so the longest that fits is taken. */
 function splitOperations(text: string, known: readonly string[]): Pick<NamedFinding, 'operations' | 'suffix'> | null {

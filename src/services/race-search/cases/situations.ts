@@ -44,6 +44,9 @@ function predecessorsOf(survey: Survey, first: Profile, second: Profile): readon
   return survey.profilesOf(known.flatMap(({ operation, disablesIt }) => (disablesIt && first === second ? [] : operation)));
 }
 
+const fillsRecordedCache = ({ starts }: Survey, { operation, isReader, data }: Profile): boolean =>
+  isReader && starts.isRecorded(operation) && data.writes.length > 0;
+
 /** The serial run of a pair in a situation. The second call goes to `instance`. */
 export function groupIn(
   survey: Survey,
@@ -54,7 +57,12 @@ export function groupIn(
 ): Experiment {
   const [first, second] = pair.map(({ operation }, i) => ({ operation, variant: variants[i] ?? 0 })) as [Action, Action];
   const calls = [survey.callOf(first, 1), survey.callOf(survey.inOwnSession(first.operation, second), 2, instance)];
-  const group = survey.experimentOf(before, calls, probes);
+  // A recorded reader is a probe only in its own pairs, because it may fail in other states.
+  const fillers = pair[0] === pair[1] ? [] : pair.filter((each) => fillsRecordedCache(survey, each));
+  const group = survey.experimentOf(before, calls, [
+    ...probes,
+    ...fillers.map(({ operation }) => survey.callOf({ operation, variant: 0 }, 1)),
+  ]);
   return survey.hasPeriodicWork && !survey.areJobsInvolved(...pair) ? survey.withoutJobs(group) : group;
 }
 

@@ -9,14 +9,14 @@ import type { ComparedProgram, ComparisonOptions } from '../report/result.ts';
 import type { Profile, Survey } from '../survey/survey.ts';
 import type { CaseContext } from './context.ts';
 import { faultCases } from './fault-cases.ts';
-import { namesPeriodicWork, parseFindingName } from './named-finding.ts';
+import { namesPeriodicWork, namesWholeProgram, parseFindingName } from './named-finding.ts';
 import { pairCases, recordedPairCases, sharedVariableCases } from './pair-cases.ts';
 import { tripleCases, triplesOf } from './triple-cases.ts';
 import { mayMixValues, rollbackPairsOf } from './variable-cases.ts';
 
-/** The experiments of one pair or triple, the retries or the redeliveries of one operation, or all periodic work. */
+/** The experiments of one pair or triple, the retries or the redeliveries of one operation, all periodic work, or all replays. */
 export interface Unit {
-  readonly kind: 'pairs' | 'triples' | 'retries' | 'redeliveries' | 'timers';
+  readonly kind: 'pairs' | 'triples' | 'retries' | 'redeliveries' | 'timers' | 'replays';
   /** Its operations, as the names of its findings have them. */
   readonly label: string;
   /** It is left out if one of these units has a finding, which it would only show again. */
@@ -89,7 +89,7 @@ function listRaceUnits(survey: Survey, { interruptions, only }: ComparisonOption
   });
   sharing.sort((a, b) => Number(a.comesLast) - Number(b.comesLast));
   const singleUse = starts.recorded?.operations.flatMap(({ name, isSingleUse }) => (isSingleUse ? name : [])) ?? [];
-  const asked = CALL_FAULTS.filter(({ name, effect }) => interruptions.includes(name) && effect !== 'waits');
+  const asked = CALL_FAULTS.filter(({ name, effect }) => interruptions.includes(name) && (effect === 'interrupts' || effect === 'delays'));
   const ofKind = asked.filter(({ findingKind }) => only?.startsWith(`${findingKind}:`));
   const faults = ofKind.some(({ effect }) => effect === 'delays') ? ofKind : asked;
   const interrupted = faults.length === 0 ? [] : profiles.filter(({ isReader, operation }) => !isReader && !singleUse.includes(operation));
@@ -118,24 +118,42 @@ function listPeriodicUnits(survey: Survey, { interruptions, only }: ComparisonOp
   return [{ kind: 'timers', label: 'periodic work', parts: [], cases: (context) => faultCases(context, profile, faults) }];
 }
 
+/** The replays of the whole recording and of the whole start. With `isQuick`, only those of a quick comparison. */
+export function listReplayUnits(survey: Survey, { interruptions, only }: ComparisonOptions, isQuick = false): readonly Unit[] {
+  const { runner, profiles, starts } = survey;
+  const [profile] = profiles.values();
+  const faults = CALL_FAULTS.filter(({ name, effect, needs, findingKind }) => {
+    const isAskedFor = interruptions.includes(name) && (only === undefined || only.split(':', 1)[0] === findingKind);
+    return effect === 'replays' && isAskedFor && runner.abilities.includes(needs.ability);
+  });
+  const hasWork = starts.recorded?.whole !== undefined || faults.some(({ needs }) => needs.ability !== 'replay');
+  if (profile === undefined || faults.length === 0 || !hasWork) return [];
+  const extent = only !== undefined ? 'named' : isQuick ? 'quick' : 'all';
+  return [{ kind: 'replays', label: 'the whole recording', parts: [], cases: (context) => faultCases(context, profile, faults, extent) }];
+}
+
 /** With `involving`, the pairs without that operation are left out. */
 export function listUnits(survey: Survey, program: ComparedProgram, request: ComparisonOptions, involving?: string): Units {
   const { only } = request;
   const redelivered = program.comparesRedelivery ? program.atLeastOnce.flatMap((name) => survey.profiles.get(name) ?? []) : [];
+  const allowed = REPETITIONS.filter(({ name, askedBy }) => askedBy.length === 0 || request.interruptions.includes(name));
+  const ofKind = allowed.filter(({ findingKind }) => only?.startsWith(`${findingKind}:`));
+  const repetitions = ofKind.length > 0 ? ofKind : allowed;
   const redeliveries = redelivered.map(
     (each): Unit => ({
       kind: 'redeliveries',
       label: each.operation,
       parts: [],
-      cases: (context) => faultCases(context, each, REPETITIONS),
+      cases: (context) => faultCases(context, each, repetitions),
     }),
   );
   const races = comparesRaces(program)
     ? listRaceUnits(survey, request, operationsNamedBy(only, program), involving)
     : { units: [], skippedPairs: 0 };
   const periodic = involving === undefined && comparesRaces(program) ? listPeriodicUnits(survey, request) : [];
-  if (namesPeriodicWork(only)) return { units: periodic, skippedPairs: 0 };
-  const units = [...redeliveries, ...races.units, ...periodic];
+  const replays = involving === undefined && comparesRaces(program) ? listReplayUnits(survey, request) : [];
+  if (namesWholeProgram(only)) return { units: [...replays, ...periodic], skippedPairs: 0 };
+  const units = [...redeliveries, ...replays, ...races.units, ...periodic];
   const asked = parseFindingName(only, program);
   // Other operations say nothing about one that does not work.
   if (asked?.operations.some((operation) => survey.failures.has(operation))) return { units: [], skippedPairs: 0 };

@@ -20,6 +20,7 @@ import { nameOf, nameOfFailure, placeInName, placeOf, withoutFocus } from '../ju
 import { lockFailureIn } from '../judge/locked-database.ts';
 import type { Survey } from '../survey/survey.ts';
 import { statementOf } from '../terms/statements.ts';
+import { cacheRaceOf } from './cache-races.ts';
 import { areOnSameLine } from './code-sites.ts';
 import type { Conflict } from './conflicts.ts';
 import { differingFacts } from './damage.ts';
@@ -38,6 +39,8 @@ function harmsOf({ objection, damage }: Conflict): readonly [string, ...string[]
     const kind = nameOfFailure(objection.failure);
     return [(kind === 'a deadlock' ? `deadlock ${damage[0]?.split(' ').at(-1)}` : kind.replace(/^a /, '')).replace(/\W+/g, '-')];
   }
+  const cacheRace = cacheRaceOf(objection);
+  if (cacheRace !== undefined) return [cacheRace.name];
   const prefix = `${placeOf(objection)}.`;
   const columns = damage.filter((name) => name.startsWith(prefix)).map((name) => name.slice(prefix.length).replace(/\W+/g, '-'));
   return [columns[0] ?? ROWS, ...columns.slice(1)];
@@ -123,6 +126,7 @@ function otherReadsOf(survey: Survey, { objection, cycle }: Conflict): readonly 
 
 /** The names that no other read could share. The broadest comes first. */
 export function unambiguousNamesOf(survey: Survey, conflict: Conflict): readonly string[] {
+  if (cacheRaceOf(conflict.objection) !== undefined) return namesOf(conflict).slice(1);
   const [harm] = harmsOf(conflict);
   const isOfColumn = conflict.objection.kind === 'effects' && harm !== ROWS;
   const isOfLock = conflict.objection.kind === 'error' && ['deadlock', 'locked-database'].includes(describeCause(conflict));

@@ -16,7 +16,7 @@ import { type Diagnosis, damagingStepOf, type RaceKind } from './diagnosis.ts';
 
 const MOST_COLUMNS = 2;
 
-function explain({ kind, party, other, first, harmful, subjects, objection }: Diagnosis): string {
+function explain({ kind, party, other, first, rival: change, harmful, subjects, objection }: Diagnosis): string {
   const { operation } = party;
   const { experiment, outcome } = objection.trial;
   const faultHitRequest = faultOf(experiment) !== undefined && outcome.hit?.step.isBackground === false;
@@ -31,6 +31,7 @@ function explain({ kind, party, other, first, harmful, subjects, objection }: Di
   const [earlier, later] = [first, harmful].map((step) =>
     step === undefined ? 'its data' : tables || (subjects?.get(step) ?? subjectOf(step)),
   );
+  const changed = change === undefined ? 'what it keeps in memory' : subjectOf(change);
   const { store } = remediesOf(harmful?.peer).words;
   const sentences: { readonly [each in RaceKind]: string } = {
     'lost update': `${operation} reads ${earlier}, and writes back a value that is stale because ${rival} has written in between.`,
@@ -42,6 +43,7 @@ function explain({ kind, party, other, first, harmful, subjects, objection }: Di
     'stale total': `${operation} reads ${earlier} to decide what it writes to ${later}, while ${rival} changes ${earlier}.`,
     'read skew': `${operation} reads ${earlier} before the writes of ${rival}, and ${later} after them.`,
     'stale cache': `${operation} reads ${earlier}, and stores the result in ${later} after ${rival} has changed ${earlier}.`,
+    'cache cleared before commit': `${operation} clears ${earlier} before its write is visible, so ${rival} still reads the old value and caches it again.`,
     'separate writes': `${operation} is only half done when ${rival} runs.`,
     'writes out of order': `${operation} comes before ${rival} at ${earlier}, but after it at ${later}.`,
     deadlock: `${operation} and ${rival} each hold a lock for which the other waits.`,
@@ -68,6 +70,16 @@ function explain({ kind, party, other, first, harmful, subjects, objection }: Di
     'job on each instance': `Each instance of ${operation} has its own timer for the job, and nothing limits the job to a single instance.`,
     'overlapping runs': `The job of ${operation} starts again before its previous run ends, because its lock has expired or is missing.`,
     'repeated delivery': `${operation} does not recognise a request that is delivered again.`,
+    'stale instance':
+      first === undefined
+        ? `Only the instance that serves ${other.operation} learns of its change, and ${operation} on another instance acts without it.`
+        : `An instance has read ${earlier} and keeps the result in memory. It never learns that ${other.operation} has changed ${changed} on another instance, and ${operation} uses the old value.`,
+    'file on one disk': `${other.operation} writes ${outcome.localFiles?.[0] ?? 'a file'} to the disk of its own instance, so ${operation} on another instance does not find it.`,
+    'state in memory': `${operation} depends on the memory of its process. Either a change is stored nowhere else, or a copy in memory is not refreshed after a change.`,
+    'cache not cleared': `A request has cached what it read from ${earlier}. ${other.operation} changes that data but leaves the entry, so ${operation} uses the old value.`,
+    'replica behind': `${other.operation} writes ${earlier} to the primary, and ${operation} reads from a replica that does not have the write yet.`,
+    'concurrent start': `Both instances check ${earlier} before either has written, so both migrate or seed.`,
+    'events out of order': `The handler applies events in the order of their arrival, although ${operation} is older than ${other.operation}.`,
   };
   const watch = party.path.find(({ peer, kind, writes }) => hasKeys(peer) && kind === 'lock' && writes.length === 0);
   if (watch && other !== party && other.path.some((step) => connectionOf(step) === connectionOf(watch) && step.verb === watch.verb))
@@ -107,7 +119,8 @@ export function causeOf(diagnosis: Diagnosis): Cause {
       role === 'first' && diagnosis.kind === 'read in earlier request'
         ? diagnosis.objection.trial.experiment.calls[0]?.variation?.flow?.[0]
         : undefined;
-    const [step, operation] = [steps[role], earlier ?? (role === 'rival' ? diagnosis.other : diagnosis.party).operation];
+    const step = steps[role];
+    const operation = (diagnosis.calls && step?.operation) ?? earlier ?? (role === 'rival' ? diagnosis.other : diagnosis.party).operation;
     if (step === undefined) return [];
     const excerpt = excerptOfStep(step, () => conflictingColumnsOf(diagnosis, step));
     return {

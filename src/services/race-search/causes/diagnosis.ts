@@ -1,7 +1,7 @@
 /** Finds the kind of a race, and the statements that conflict, from the cycle of the run that has failed. */
 import { beginsWithLock, dataBeyondAppends, findNestedBegin, intersects, mayBlock, nameOfFact } from '../../dependencies/index.ts';
-import { hasMissedAim, type Work } from '../../experiments/index.ts';
-import { type CallFault, type FaultCause, faultOf, overlapFaultOf } from '../../faults/index.ts';
+import { hasMissedAim, type OperationCall, type Work } from '../../experiments/index.ts';
+import { type CallFault, type FaultCause, type FaultDiagnosis, faultOf, overlapFaultOf } from '../../faults/index.ts';
 import type { ServiceStep } from '../../steps/index.ts';
 import { embeddedRunOf, hasKeys } from '../../stores/index.ts';
 import { leadingFact } from '../effects/difference.ts';
@@ -15,8 +15,10 @@ import { labelOfExperiment } from '../judge/finding.ts';
 import { hasFlows } from '../judge/flow-damage.ts';
 import type { Objection } from '../judge/judge.ts';
 import { type LockFailure, lockFailureIn } from '../judge/locked-database.ts';
+import { callIdOf } from '../judge/replays.ts';
 import type { Survey } from '../survey/survey.ts';
 import { isSameStatement, isWrite } from '../terms/statements.ts';
+import { cacheRaceOf } from './cache-races.ts';
 import type { Conflict } from './conflicts.ts';
 import { type CycleKind, kindOfCycle } from './cycle-kinds.ts';
 import { damageOf, differingFacts } from './damage.ts';
@@ -28,6 +30,7 @@ export type RaceKind =
   | 'deadlock'
   | 'locked database'
   | 'futile wait'
+  | 'cache cleared before commit'
   | 'shared memory'
   | 'shared connection'
   | 'not found'
@@ -50,6 +53,8 @@ export interface Diagnosis {
   readonly first: ServiceStep | undefined;
   readonly harmful: ServiceStep | undefined;
   readonly rival?: ServiceStep | undefined;
+  /** As in `FaultDiagnosis`. Each step then belongs to the operation that it names. */
+  readonly calls?: readonly [OperationCall, OperationCall] | undefined;
   /** Of a cycle: the table or key at which each of these steps is on it. A join has others too. */
   readonly subjects?: ReadonlyMap<ServiceStep, string>;
 }
@@ -78,8 +83,8 @@ function isDamaging(objection: Objection, step: ServiceStep): boolean {
 /**
  * If the cycle's own write has done no damage: the step that has, unless it only appends to a log. It is shown in place of that write.
  */
-export function damagingStepOf({ objection, party: { path }, first, rival, harmful }: Diagnosis): ServiceStep | undefined {
-  if (objection.kind !== 'effects') return undefined;
+export function damagingStepOf({ objection, party: { path }, first, rival, harmful, calls }: Diagnosis): ServiceStep | undefined {
+  if (objection.kind !== 'effects' || calls !== undefined) return undefined;
   const steps = path.filter((step) => isSurplus(objection, step) && isDamaging(objection, step));
   if (leadingFact(objection.difference).kind === 'called') return steps.find(({ kind }) => kind === 'call');
   if (!first || !rival || !harmful || isDamaging(objection, harmful)) return undefined;
@@ -108,7 +113,7 @@ function aroundHit({ path }: Party, { outcome }: Trial): readonly [readonly Serv
   return count === 0 ? [path, path] : [path.slice(0, count), path.slice(count)];
 }
 
-function diagnoseFault(fault: CallFault, objection: Objection, party: Party): Pick<Diagnosis, 'kind' | 'first' | 'rival' | 'harmful'> {
+function diagnoseFault(fault: CallFault, objection: Objection, party: Party): FaultDiagnosis {
   const [before, after] = aroundHit(party, objection.trial);
   const { extra, missing } = differingFacts(objection);
   const repeated = party.path.filter((step) => extra.some((fact) => causes(step, fact)) && isSurplus(objection, step));
@@ -117,7 +122,8 @@ function diagnoseFault(fault: CallFault, objection: Objection, party: Party): Pi
     repeated.find((step) => sameIn(objection.trial, step).every((each) => !each.hasChangedNothing));
   const damage = { hasMoreMissingThanExtra: missing.length > extra.length, isDamaging: (step: ServiceStep) => isDamaging(objection, step) };
   const hasStuckRow = objection.kind === 'effects' && stuckLinesOf(objection.difference, objection.order).length > 0;
-  return fault.diagnose({ path: party.path, before, after, repeated: harmful, isWrite, hasStuckRow, ...damage }, objection.trial);
+  const [wrongId] = objection.kind === 'effects' ? objection.difference.extra.flatMap((line) => callIdOf(line) ?? []) : [];
+  return fault.diagnose({ wrongId, path: party.path, before, after, repeated: harmful, isWrite, hasStuckRow, ...damage }, objection.trial);
 }
 
 /** Blames the statement that queues the job. The job's own statements come from the failed run, in which they find other rows. */
@@ -227,10 +233,17 @@ export function* diagnose(survey: Survey, conflict: Conflict, solos: readonly Tr
   const ofOneCall = { objection, party: alone, other: alone };
   const fault = faultOf(trial.experiment);
   const second = { operation: calls.at(-1)?.operation ?? alone.operation, path: alone.path };
-  if (fault !== undefined)
-    return { ...ofOneCall, ...(fault.effect === 'delays' && { other: second }), ...diagnoseFault(fault, objection, alone) };
+  if (fault !== undefined) {
+    const ofFault = diagnoseFault(fault, objection, alone);
+    const [writer, reader] = ofFault.calls?.map(({ operation }) => ({ operation, path: trial.outcome.steps })) ?? [];
+    return { objection, party: reader ?? alone, other: writer ?? (fault.effect === 'delays' ? second : alone), ...ofFault };
+  }
   if (schedule.kind === 'overlap' && schedule.hold.aim.isBefore === true) return { ...ofOneCall, ...diagnoseEarlyJob(alone, trial) };
   const [party, other = party] = calls.map(({ id }) => partyIn(survey, trial, id)) as [Party, Party?];
+  const { name, clear, fill, commit } = cacheRaceOf(objection) ?? {};
+  const [writer, reader] = [partyIn(survey, trial, clear?.call), partyIn(survey, trial, fill?.call)];
+  if (name === 'early-clear')
+    return { objection, party: writer, other: reader, kind: 'cache cleared before commit', first: clear, rival: fill, harmful: commit };
   const victim = deadlockIn(trial.outcome);
   if (victim !== undefined) return { objection, ...diagnoseDeadlock(victim, [party, other]) };
   const locked = lockFailureIn(trial);

@@ -7,6 +7,7 @@ import { labelOfExperiment, nameOf } from '../judge/finding.ts';
 import type { Objection } from '../judge/judge.ts';
 import type { Survey } from '../survey/survey.ts';
 import { statementOf } from '../terms/statements.ts';
+import { cacheRaceOf } from './cache-races.ts';
 import { areOnSameLine, positionOf, staleOperationOf } from './code-sites.ts';
 import type { Conflict } from './conflicts.ts';
 import type { Suspect } from './suspects.ts';
@@ -21,7 +22,7 @@ function familyOf(objection: Objection): string {
   if (fault?.effect === 'interrupts' && trial.outcome.stall === 'resumed') return fault.name;
   // What a request leaves undone, what a job leaves undone, and what a job repeats need different fixes.
   if (job !== undefined) return `job ${job} ${repeatsEffect(objection)}`;
-  return fault?.findingKind ?? fault?.name ?? 'overlap';
+  return fault?.findingKind ?? fault?.name ?? cacheRaceOf(objection)?.name ?? 'overlap';
 }
 
 const comesFromFailedStep = ({ trial }: Objection): boolean =>

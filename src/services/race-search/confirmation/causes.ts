@@ -91,7 +91,12 @@ export class Causes {
         namesOfOtherPairs: Array.from(cause.otherPairs.values(), ({ name }) => name).filter(
           (name) => !this.#survey.knowledge.isAccepted(name),
         ),
-        evidence: { ...finding.evidence, blamed: blamedStepsOf(advice.diagnosis), sites: cause.sites },
+        evidence: {
+          ...finding.evidence,
+          blamed: blamedStepsOf(advice.diagnosis),
+          sites: cause.sites,
+          ...(advice.diagnosis.calls && { blamedCalls: [...new Set(advice.diagnosis.calls)] }),
+        },
         cause: advice.cause,
         remedies: advice.remedies,
       };

@@ -1,6 +1,7 @@
 /** Ranks the damage of a conflict, so that a report can begin with the worst finding. It never changes a verdict. */
 import { dataBeyondAppends, intersects, nameOfFact } from '../../dependencies/index.ts';
 import { hasKeys, outlineOfStep } from '../../stores/index.ts';
+import { cacheRaceOf } from '../causes/cache-races.ts';
 import type { Conflict } from '../causes/conflicts.ts';
 import type { Difference, Line } from '../effects/difference.ts';
 import type { Trial } from '../effects/effects.ts';
@@ -65,6 +66,7 @@ export function impactOf(survey: Survey, conflict: Conflict): Impact {
   if (needsEmptyTable(survey, conflict, objection.difference)) return 'empty-table';
   if (hasExtraSuccess(objection) && conflict.cycle?.opening.from.step.aggregate !== undefined) return 'amount';
   if (isOnlyInLog(survey, conflict, damaged)) return 'log';
+  if (cacheRaceOf(objection)?.name === 'early-clear') return 'data';
   const ambient = survey.starts.recorded?.ambientEffects ?? [];
   const isSideData = ({ fact }: Line): boolean => fact.expires || ambient.some(({ place }) => place === fact.place);
   if (damaged.length > 0 && damaged.every(isSideData)) return 'other';

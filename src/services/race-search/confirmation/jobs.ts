@@ -1,6 +1,6 @@
 /** Lets the jobs run, once for each new cause that has shown without them. They may mend the damage, or they may be the damage. */
 import { intersects, nameOfChange, nameOfFact } from '../../dependencies/index.ts';
-import { type Experiment, hasMissedAim, type Work } from '../../experiments/index.ts';
+import { type Experiment, hasMissedAim, isWholeRun, type Work } from '../../experiments/index.ts';
 import type { Trial } from '../effects/effects.ts';
 import type { Examiner, Verdict } from '../judge/examiner.ts';
 import type { Objection } from '../judge/judge.ts';
@@ -9,7 +9,9 @@ import type { Survey } from '../survey/survey.ts';
 import { Excuses } from '../terms/excuse-table.ts';
 
 /** Whether background work may have been cut off in the experiment. */
-export function mayLackJobs(survey: Survey, { calls }: Experiment): boolean {
+export function mayLackJobs(survey: Survey, experiment: Experiment): boolean {
+  const { calls } = experiment;
+  if (isWholeRun(experiment)) return false;
   const isUnwatched = calls.some(({ operation }) => (survey.profiles.get(operation)?.watch ?? 'long') !== 'long');
   return calls.every(({ holdsPollers }) => holdsPollers) || (isUnwatched && survey.routine.hasSeenLateWork);
 }

@@ -1,4 +1,5 @@
 /** Describes a finding's requests by method and path, since an operation's name alone may mislead. Also describes the injected fault. */
+import { isWholeRun } from '../../experiments/index.ts';
 import { faultOf } from '../../faults/index.ts';
 import type { ComparisonFinding, FindingRequest } from '../judge/finding.ts';
 import type { Survey } from '../survey/survey.ts';
@@ -22,13 +23,18 @@ export function routeOf({ starts, profiles }: Survey, operation: string, sent: r
   return routesIn(sent) ?? routesIn(profiles.get(operation)?.found.outcome.answers[0]?.requests ?? []);
 }
 
-function requestsOf(survey: Survey, { evidence: { experiment, outcome }, cause }: ComparisonFinding): readonly FindingRequest[] {
+function requestsOf(
+  survey: Survey,
+  { evidence: { experiment, outcome, blamedCalls }, cause }: ComparisonFinding,
+): readonly FindingRequest[] {
   const sentBy = (id: number): readonly string[] | undefined => outcome?.answers.find((answer) => answer.id === id)?.requests;
-  const earlier = (cause?.statements ?? []).filter((statement) =>
-    experiment.calls.every(({ operation }) => operation !== statement.operation),
+  const { calls, schedule } = experiment;
+  const shown = blamedCalls ?? calls.filter(({ id }) => schedule.kind !== 'replay' || schedule.at.includes(id));
+  const earlier = (cause?.statements ?? []).filter(
+    (statement) => calls.every(({ operation }) => operation !== statement.operation) && !isWholeRun(experiment),
   );
   return [
-    ...experiment.calls.map(({ operation, id }) => ({ operation, route: routeOf(survey, operation, sentBy(id)) })),
+    ...shown.map(({ operation, id }) => ({ operation, route: routeOf(survey, operation, sentBy(id)) })),
     ...earlier.map(({ operation }) => ({ operation, route: routeOf(survey, operation), isEarlier: true as const })),
   ];
 }

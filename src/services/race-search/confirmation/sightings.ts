@@ -6,7 +6,7 @@
  * 3. The serial run is made once more, and many more times if the difference has come only now and then.
  * 4. The experiment runs on newly started processes. Their first requests may be slow or load settings, so it gets a second try there.
  */
-import { type ExperimentRequest, hasMissedAim, type Work } from '../../experiments/index.ts';
+import { type ExperimentRequest, hasMissedAim, isWholeRun, type Work } from '../../experiments/index.ts';
 import { damageOf } from '../causes/damage.ts';
 import { type Confirmation, verdictOf } from '../judge/examiner.ts';
 import { nameOf } from '../judge/finding.ts';
@@ -51,7 +51,8 @@ export class Sightings {
     const [{ outcomes }, { order, trial, excuse }] = [this.#knowledge, objection];
     let left = objection;
     for (let run = 0; run < runs; run++) {
-      if (!outcomes.needsFreshProcesses(trial.experiment)) yield* outcomes.run(order.experiment, 'any');
+      if (isWholeRun(trial.experiment)) yield* outcomes.run(order.experiment, 'fresh');
+      else if (!outcomes.needsFreshProcesses(trial.experiment)) yield* outcomes.run(order.experiment, 'any');
       const again = (yield* verdictOf(this.#knowledge, trial)).find((each) => each.excuse === excuse);
       const [before, now] = [damageOf(left), again === undefined ? [] : damageOf(again)];
       // That run may be the rare kind, which must not stand for its order.
@@ -84,6 +85,8 @@ export class Sightings {
     const usual = mostTypicalOf(suspicion, repetitions);
     if (usual !== repetitions.at(-1)) this.#knowledge.outcomes.forget(experiment);
     const mayBeChance = seen < REPEATS && experiment.calls.length > 1 && experiment.settleMs <= this.#knowledge.timing.quietMs;
+    // A whole replay is sequential, so its result must repeat every time.
+    if (seen < REPEATS && experiment.schedule.kind === 'replay') return this.#noteDoubt(suspicion, `in only ${seen} of ${REPEATS} runs`);
     const objection = yield* this.#afterSerialRuns(usual, mayBeChance ? RUNS_AGAINST_CHANCE : 1);
     return objection && { objection, runId: undefined, repeats: { seen, tried: REPEATS } };
   }

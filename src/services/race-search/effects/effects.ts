@@ -7,7 +7,7 @@ import { Excuses } from '../terms/excuse-table.ts';
 import { withoutCounters, withoutRowIds } from './counters.ts';
 import { Comparer, type Difference, isEmpty, keeping, type Line, type Owners, overwritingTokens, type Side } from './difference.ts';
 import { Exclusions } from './exclusions.ts';
-import { type Fact, factsOfChanges, factsOfProbes, factsOfWaitingJobs, plainFact } from './facts.ts';
+import { type Fact, factsOfChanges, factsOfProbes, factsOfReplay, factsOfWaitingJobs, plainFact } from './facts.ts';
 import { type Circumstances, excusedLines, hasSkippedRow, withoutBookkeeping, withoutNames } from './leftovers.ts';
 import { Noise } from './noise.ts';
 import { factsOfCalls, factsOfStubs, hasOtherInputs, idsOfStubs, randomFieldsOfStubs } from './outside-calls.ts';
@@ -43,7 +43,8 @@ export function circumstancesOf({ experiment, outcome }: Trial): Omit<Circumstan
     isFenced: isFenced(outcome),
     isRetried: outcome.answers.length > calls.length,
     isRedelivered: effect === 'repeats',
-    isRecorded: start !== undefined,
+    isRecorded: start !== undefined || schedule.kind === 'replay',
+    hasLaterReads: start !== undefined && experiment.probes.length > 0,
     hasRefusal: outcome.answers.some(({ ok }) => !ok),
   };
 }
@@ -141,7 +142,11 @@ export class Effects {
     const isComparable = ({ title }: Fact): boolean =>
       hasSameCalls && [actual, expected].every(({ outcome }) => title in outcome.stubState);
     const sideOf = (trial: Trial): Side => {
-      const later = [...factsOfProbes(trial.experiment, trial.outcome), ...factsOfStubs(trial.outcome).filter(isComparable)];
+      const later = [
+        ...factsOfProbes(trial.experiment, trial.outcome),
+        ...factsOfReplay(trial.experiment, trial.outcome),
+        ...factsOfStubs(trial.outcome).filter(isComparable),
+      ];
       const facts = [...this.factsOf(trial, circumstances.isDisturbed, excuses), ...this.exclusions.apply(later)];
       return this.#side(trial, actual.outcome.steps.some(embeddedRunOf) ? facts : withoutRowIds(facts, excuses), excuses);
     };

@@ -1,7 +1,7 @@
 /** What an experiment has left behind, as a list of facts: changed rows and keys, outside calls, and what later reads returned. */
 
 import type { Change, Json, JsonObject } from '../../database-changes/index.ts';
-import type { Experiment, Outcome } from '../../experiments/index.ts';
+import { type Experiment, type Outcome, resultInWords } from '../../experiments/index.ts';
 import { libraryNamed } from '../../queues/index.ts';
 import { hasKeys, rulesOf } from '../../stores/index.ts';
 import { withoutValues } from '../../wire/index.ts';
@@ -85,6 +85,14 @@ export const factsOfProbes = ({ probes }: Experiment, { probeAnswers }: Outcome)
   probes.map(({ operation, instance }, i) => {
     const { status = null, body = null } = probeAnswers[i] ?? {};
     return plainFact('read', 'probe', operation, { instance, status, body: expand(body) });
+  });
+
+/** The answers in a replay of the whole recording. The text of a refusal is left out. */
+export const factsOfReplay = ({ schedule, calls }: Experiment, { answers }: Outcome): readonly Fact[] =>
+  (schedule.kind === 'replay' ? answers : []).map(({ id, ok, status, body }) => {
+    const operation = calls.find((call) => call.id === id)?.operation ?? '';
+    const sent = ok ? 'success' : resultInWords({ status, error: null });
+    return plainFact('read', 'answer', operation, { call: id, result: sent, ...(ok && { body: expand(body) }) });
   });
 
 /** The same fact with changed or removed fields, in both of its rows. */

@@ -25,6 +25,8 @@ export interface Circumstances {
   readonly isRedelivered: boolean;
   /** The requests come from a recording, so nobody has chosen to send them twice from one browser. */
   readonly isRecorded: boolean;
+  /** A recorded request that fills a cache was sent again after all calls. */
+  readonly hasLaterReads?: boolean;
   /** A call was not acknowledged. */
   readonly hasRefusal: boolean;
   /** What the calls store when each runs alone and succeeds. */
@@ -138,6 +140,10 @@ export function excusedLines({ extra, missing, expected }: Difference, circumsta
     ((!circumstances.losesNoAnswer && EXCUSES['repeated-notification'].words.call.test(title) && excuses.allows('repeated-notification')) ||
       (EXCUSES['repeated-query'].words.afterFault.test(title) && excuses.allows('repeated-query')));
   const lines = [...extra, ...missing];
+  const hasSameReads = circumstances.hasLaterReads === true && lines.every(({ fact }) => fact.kind !== 'read');
+  // A later read would have filled the same key in the serial run.
+  const isNeverRead = (line: Line): boolean =>
+    isCached(line) && caches.has(line.fact.place) && !missing.some(({ fact }) => fact.title === line.fact.title);
   const isOfPage = ({ fact }: Line): boolean => fact.kind === 'inserted' && pageTables.has(fact.place);
   if (hasRefusal && lines.length > 0 && lines.every(isOfPage) && excuses.allows('page-row')) return new Set(lines);
   // A row that a job marked as failed is not missing. But if the client retried, the retry must produce the row of a successful call.
@@ -150,6 +156,7 @@ export function excusedLines({ extra, missing, expected }: Difference, circumsta
     ...extra.filter(
       (line) =>
         (isEvicted(line) && mayBeMissing(line)) ||
+        (hasSameReads && isNeverRead(line) && excuses.allows('unread-key')) ||
         isRepeatedCall(line) ||
         (circumstances.isFenced && line.fact.kind === 'called' && excuses.allows('call-in-flight')) ||
         (isRetried && isCredential(line) && excuses.allows('unused-credential')) ||

@@ -1,6 +1,6 @@
 /** Findings and their names. A name is made from data, so rewording a message cannot change it. */
 
-import type { Experiment, Outcome } from '../../experiments/index.ts';
+import { type Experiment, isWholeRun, type OperationCall, type Outcome } from '../../experiments/index.ts';
 import { faultFindingKinds, faultOf } from '../../faults/index.ts';
 import type { ServiceStep } from '../../steps/index.ts';
 import { isEmpty, keeping, leadingFact } from '../effects/difference.ts';
@@ -110,6 +110,8 @@ export interface Evidence {
   readonly damaged?: string;
   /** The steps of the cause. Those of a cycle are steps of `outcome`. */
   readonly blamed?: BlamedSteps;
+  /** The calls of the cause, if they are not simply those of the experiment. */
+  readonly blamedCalls?: readonly OperationCall[];
   /** The first step of each later conflict that has the same cause. */
   readonly sites?: readonly ServiceStep[];
   /** That of the runner's reply. */
@@ -138,13 +140,14 @@ export function labelOf(operations: readonly string[]): string {
 /** The races of an operation with its own job are found with its pair. */
 export function labelOfExperiment(experiment: Experiment): string {
   if ('travelMs' in experiment.schedule) return experiment.schedule.service ?? '';
+  if (isWholeRun(experiment)) return '';
   const operations = experiment.calls.map(({ operation }) => operation);
   return faultOf(experiment) === undefined ? labelOf([...operations, ...operations]) : (operations[0] as string);
 }
 
 export function kindOf({ kind, trial }: Objection): FindingKind {
   const fault = faultOf(trial.experiment);
-  return (kind === 'error' || kind === 'answer') && fault?.effect !== 'repeats' && fault?.effect !== 'delays'
+  return (kind === 'error' || kind === 'answer') && !['repeats', 'delays', 'replays'].includes(fault?.effect ?? '')
     ? kind
     : (fault?.findingKind ?? 'race');
 }
@@ -178,7 +181,9 @@ export const placeOfJob = (name: string): string => name.replace(/[^\p{L}\d_]+/g
 
 export function nameOf(objection: Objection): string {
   const place = placeOf(objection);
-  return [kindOf(objection), labelOfExperiment(objection.trial.experiment), ...(place === '' ? [] : [placeInName(place)])].join(':');
+  const { experiment } = objection.trial;
+  const label = isWholeRun(experiment) ? [] : [labelOfExperiment(experiment)];
+  return [kindOf(objection), ...label, ...(place === '' ? [] : [placeInName(place)])].join(':');
 }
 
 export const hasPendingRemedy = ({ remedies = [] }: DescribedFinding): boolean => remedies.some(({ status }) => status === 'pending');

@@ -1,7 +1,16 @@
 /** Decides whether a serial run explains an experiment. Serial runs are made only as they are needed. */
 
 import { intersects, nameOfFact } from '../../dependencies/index.ts';
-import { type Ability, type Answer, type Experiment, hasLead, type Outcome, type Timing, type Work } from '../../experiments/index.ts';
+import {
+  type Ability,
+  type Answer,
+  type Experiment,
+  hasLead,
+  type Outcome,
+  SKIPPED_TIME_ABILITIES,
+  type Timing,
+  type Work,
+} from '../../experiments/index.ts';
 import { type FaultFailure, faultOf, type Oracle, overlapFaultOf } from '../../faults/index.ts';
 import { hasEffect, peerOf, type ServiceStep } from '../../steps/index.ts';
 import { rulesOf } from '../../stores/index.ts';
@@ -18,6 +27,7 @@ import { onlyRecordsRefusal } from './excuses/refusal-records.ts';
 import { kindOfEffect, repeatedLinesOf, seemsPerInstance } from './excuses/repeated-effects.ts';
 import { isExcusedRepetition } from './excuses/repetition.ts';
 import { futilePollOf, isContention, mayBeDueToHold, mayBeRefusal, repeatsAuthorizationCode } from './excuses/server-errors.ts';
+import { withoutSkippedEvent } from './excuses/skipped-events.ts';
 import { withUnusualAnswersRefused } from './excuses/unusual-answers.ts';
 import { executionsOf, handlingOf, isUnmeant } from './failed-statements.ts';
 import { kindOf, labelOf, labelOfExperiment, placeInName } from './finding.ts';
@@ -25,6 +35,7 @@ import { hasFlowDamage, hasFlows } from './flow-damage.ts';
 import { damageOfLateJob, failureOfJob, reorderedCallOf, undoesLaterCall } from './late-jobs.ts';
 import { isLockedOut, lockFailureIn } from './locked-database.ts';
 import type { Outcomes } from './outcomes.ts';
+import { compareReplays } from './replays.ts';
 import { interleavings, retimings, serialRun, soloRun, wholeOrders } from './serial-orders.ts';
 
 /** A serial run, and how the effects of the experiment differ from it. */
@@ -40,6 +51,8 @@ export type Objection = {
   readonly order: Trial;
   /** Present if this guess would excuse it. */
   readonly excuse?: ExcuseId;
+  /** Ends the headline, for example with the time for which an answer stays wrong. */
+  readonly remark?: string;
 } & (
   | { readonly kind: 'effects'; readonly difference: Difference }
   /** The effects are those of `order`, but other calls were acknowledged. */
@@ -316,6 +329,10 @@ export class Judge {
       expectAnswerOf: (order) => this.#expectAnswerOf(order, id),
       expectEffectsOf: (order) => this.#expectEffectsOf(order),
       expectLaterChangesKept: (order) => this.#expectLaterChangesKept(order),
+      expectEndStateOf: (inOrder, older) => this.#expectEndStateOf(inOrder, older),
+      compareReplays: (own, reference, scope = {}) => compareReplays(this.#knowledge, [own, reference], scope, this.#excuses),
+      skipsTime: SKIPPED_TIME_ABILITIES.every((ability) => this.#knowledge.abilities.includes(ability)),
+      excuses: (excuse) => this.#excuses.allows(excuse),
       fail: (order, failure) => ({ kind: 'error', trial, order, failure: { kind: 'fault', ...failure } }),
     };
   }
@@ -374,6 +391,13 @@ export class Judge {
     const prefix = `${kindOf(objection)}:${labelOfExperiment(trial.experiment)}`;
     const unaccepted = keeping(objection.difference, ({ fact }) => !this.#knowledge.isAccepted(`${prefix}:${placeInName(fact.place)}`));
     return isEmpty(unaccepted) ? objection : { ...objection, difference: unaccepted };
+  }
+
+  *#expectEndStateOf(inOrder: Trial, older: Trial): Work<Objection | null> {
+    const objection = yield* this.#expectEffectsOf(inOrder);
+    if (objection?.kind !== 'effects') return objection;
+    const difference = withoutSkippedEvent(objection.difference, this.#knowledge.effects.factsOf(older), this.#excuses);
+    return isEmpty(difference) ? null : { ...objection, difference };
   }
 
   *#expectLaterChangesKept(order: Trial): Work<Objection | null> {

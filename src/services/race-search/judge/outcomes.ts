@@ -7,6 +7,7 @@ import {
   type ExperimentReply,
   type ExperimentRequest,
   hasMissedAim,
+  isWholeRun,
   keyOfStart,
   type Outcome,
   type Patch,
@@ -118,8 +119,9 @@ export class Outcomes {
     this.#needsRestart.length = 0;
   }
 
-  needsFreshProcesses({ prefix, calls, probes }: Experiment): boolean {
-    return [...prefix, ...calls, ...probes].some(({ operation }) => this.statefulOperations.has(operation));
+  needsFreshProcesses(experiment: Experiment): boolean {
+    const { prefix, calls, probes } = experiment;
+    return isWholeRun(experiment) || [...prefix, ...calls, ...probes].some(({ operation }) => this.statefulOperations.has(operation));
   }
 
   /** Whether a login of `prepare` expired or was lost within the experiment itself. Its outcome then shows nothing about the service. */
@@ -242,8 +244,9 @@ export class Outcomes {
     const starved = outcome.hasNeededPollers ? [...prefix, ...calls].map(({ operation }) => operation) : [];
     for (const operation of starved) if (this.#starved[this.#worker]?.includes(operation)) this.pollerUsers.add(operation);
     this.#starved[this.#worker] = starved;
-    this.#noteFailures(experiment, outcome);
-    this.onOutcome(outcome, experiment);
+    // Its calls are no operations on a starting state, so they teach the survey nothing.
+    if (!isWholeRun(experiment)) this.#noteFailures(experiment, outcome);
+    if (!isWholeRun(experiment)) this.onOutcome(outcome, experiment);
     // A service need not survive rows that it has not written.
     if (!prefix.some((call) => call.extrapolation)) this.crashes.push(...outcome.crashes.map((crash) => ({ ...crash, experiment })));
     this.#remember(this.#keyOf(experiment), { outcome, isFresh, runId, visit: origin.visit, build: this.#buildOf(origin) });

@@ -198,6 +198,11 @@ const SUGGESTIONS: { readonly [kind in RaceKind]: (terms: Terms) => Suggestion }
     'versioned-key',
     `Put a version into the key of ${later}. Read that version before ${earlier}, and let ${other.operation} raise it after its write.`,
   ],
+  'cache cleared before commit': ({ earlier, later, harmful }) => [
+    'reorder',
+    `Move ${earlier} after ${harmful?.kind === 'commit' ? 'the commit of its transaction' : later}. A much narrower race remains, whose name ends in late-fill.`,
+    'afterCommit',
+  ],
   'separate writes': atomicWrites,
   'writes out of order': ({ earlier, later }) => [
     'outbox',
@@ -259,6 +264,35 @@ const SUGGESTIONS: { readonly [kind in RaceKind]: (terms: Terms) => Suggestion }
   'overlapping runs': ({ later }) => [
     'renew-lease',
     `Hold a lock that is renewed until the run ends, or claim each item with a conditional write before ${later}.`,
+  ],
+  'stale instance': ({ first, earlier, other }) => [
+    'shared-state',
+    first === undefined
+      ? `Let ${other.operation} store its change in the database or in a shared cache, and read it from there for each request.`
+      : `Repeat ${earlier} for each request, or keep its result in a shared cache. Or let ${other.operation} tell all instances to drop their copy.`,
+  ],
+  'file on one disk': () => [
+    'shared-state',
+    'Store the file in the database or in an object store. If all instances share that folder, accept this finding.',
+  ],
+  'state in memory': ({ party }) => [
+    'shared-state',
+    `Store what ${party.operation} needs in the database. If the memory is only a cache, let each write of that data clear it.`,
+  ],
+  'cache not cleared': ({ other }) => ['clear-cache', `Let ${other.operation} delete every key that holds this data, after its commit.`],
+  'replica behind': ({ rival, harmful, party }) => [
+    'read-from-primary',
+    rival === undefined || harmful === undefined
+      ? `After a client's write, keep its reads on the primary for some seconds, or let ${party.operation} wait for the log position of that write.`
+      : `Send ${mention(rival)} to the primary, because ${mention(harmful)} depends on its result.`,
+  ],
+  'concurrent start': ({ earlier }) => [
+    'lock',
+    `Migrate and seed in one step before the instances start. Or take a lock in the database before ${earlier}, and keep it until the end.`,
+  ],
+  'events out of order': ({ later }) => [
+    'event-version',
+    `Store the event's time or version with the row, also for a deletion, and make ${later} skip an older event. Refuse an event that comes too early. Or fetch the current state from the sender.`,
   ],
 };
 

@@ -13,7 +13,8 @@ export interface Obstacle {
 export interface Place {
   /**
    * A read that decides on a write, a lock that another request takes in the opposite order, or a write that others see before the next.
-   * On real processes also a step that stalls, a step that fails, or the beginning of a periodic job.
+   * On real processes also a step that stalls, a step that fails, the beginning of a periodic job, a check during the start, or a
+   * change that another instance, a restart, a cache, a replica or an older event may miss.
    */
   readonly kind: 'read' | 'lock-order' | 'half-done' | FaultPlaceKind;
   /** The operations that send the statement. For a periodic job: its service. */

@@ -1,7 +1,7 @@
 /** Describes an objection as a bug report would: what was expected, what happened, and the rows that differ. */
 
 import { groupBy } from '../../../base/core/index.ts';
-import { type Answer, type Experiment, resultInWords, type Timing } from '../../experiments/index.ts';
+import { type Answer, type Experiment, isWholeRun, resultInWords, type Timing } from '../../experiments/index.ts';
 import { type FaultWords, faultOf } from '../../faults/index.ts';
 import { contrast } from '../effects/difference-words.ts';
 import { answerOf, operationOf, type Trial } from '../effects/effects.ts';
@@ -133,6 +133,8 @@ export function describe(objection: Objection, timing: Timing): Description {
     ...(own === serial ? [`Answers, in both runs: ${own}`] : [`Answers, ${usually}: ${serial}`, `Answers, ${actually}: ${own}`]),
   ];
   const compared = difference === null ? [] : discrepancyLines(`Compared with ${words.reference}:`, difference);
-  const details = [...compared, ...prefixInWords(trial.experiment), ...words.events].concat(words.answers ?? ofCalls);
+  const details = [...compared, ...prefixInWords(trial.experiment), ...words.events].concat(
+    words.answers ?? (isWholeRun(trial.experiment) ? [] : ofCalls),
+  );
   return { summary: headline(objection, words.sides), details };
 }

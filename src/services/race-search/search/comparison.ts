@@ -4,7 +4,7 @@ import { hash } from 'node:crypto';
 import { plural } from '../../../verdicts/report/index.ts';
 import { describeReplayFailures, type Experiment, type ExperimentWorker, type Runner, type Work } from '../../experiments/index.ts';
 import { faultOf } from '../../faults/index.ts';
-import { parseFindingName, parsePeriodicName } from '../cases/named-finding.ts';
+import { parseFindingName, parseProgramName } from '../cases/named-finding.ts';
 import { comparesRaces, listUnits, type Unit } from '../cases/units.ts';
 import { Effects } from '../effects/effects.ts';
 import { labelOfExperiment } from '../judge/finding.ts';
@@ -30,7 +30,8 @@ const ADD_WRITES = ': add operations that change data, or a `check`';
 const NO_BLIND_SEARCH =
   'most races through what no statement shows, such as a variable of one process or the reads of a trigger: `--only race:A+B` tries them for one pair';
 
-const LAST_QUICK_STEPS = 'other users and values for the protected reads, shared connections, and the confirmation of findings';
+const LAST_QUICK_STEPS =
+  'other users and values for the protected reads, shared connections, the confirmation of findings, and two instances';
 
 const NONE: Progress = { done: 0, total: 0 };
 
@@ -71,7 +72,7 @@ export class Comparison {
       isAccepted: (name) => acceptedReason(program.accept, name) !== undefined,
     };
     this.#survey = new Survey(this.#knowledge, runner, program, request);
-    const named = parseFindingName(request.only, program) ?? parsePeriodicName(request.only);
+    const named = parseFindingName(request.only, program) ?? parseProgramName(request.only);
     this.#fixCheck = named && new FixCheck(this.#survey, named);
     this.#units = new UnitRunner(this.#survey, request, this.#fixCheck);
     this.#order = new SearchOrder(this.#survey, this.#units, program, request, extent);
@@ -174,6 +175,8 @@ export class Comparison {
     ] as const;
     const left = parts.flatMap(([{ done, total }, noun, what]) => (done < total ? `${what}${total - done} of ${plural(total, noun)}` : []));
     if (this.#units.done.timers === 0 && this.#order.listed.units.some(({ kind }) => kind === 'timers')) left.push('periodic work');
+    if (this.#units.done.replays === 0 && this.#order.listed.units.some(({ kind }) => kind === 'replays'))
+      left.push('the replays of the whole recording');
     if (!hasEndedList && !isQuick && left.length > 0) left.push('all later experiments');
     return left;
   }

@@ -6,7 +6,7 @@
 
 import { plural } from '../../../verdicts/report/index.ts';
 import { hasMissedAim } from '../../experiments/index.ts';
-import { CALL_FAULTS, faultFindingKinds, faultOf, isKindOfRepetition } from '../../faults/index.ts';
+import { CALL_FAULTS, faultFindingKinds, faultOf, isKindOfRepetition, isKindOfReplay } from '../../faults/index.ts';
 import { type NamedFinding, namesPeriodicWork } from '../cases/named-finding.ts';
 import type { Trial } from '../effects/effects.ts';
 import { type DescribedFinding, exactNameOf, labelOf, placeInName, placeOfJob, type ReviewItem, withAliases } from '../judge/finding.ts';
@@ -98,6 +98,7 @@ export class FixCheck {
   }
 
   get #label(): string {
+    if (isKindOfReplay(this.#named.kind)) return 'the whole recording';
     return namesPeriodicWork(this.#named.kind) ? 'periodic work' : labelOf(this.#named.operations);
   }
 
@@ -120,6 +121,8 @@ export class FixCheck {
   #findDoubt(): string | null {
     const { name, kind, operations, suffix } = this.#named;
     const { profiles, failures, runner } = this.#survey;
+    if (isKindOfReplay(kind))
+      return this.#orders.size > 0 ? null : `no experiment of the kind ${kind} ran: see "Not tested", \`nodes\` and \`faults\``;
     const failing = operations.find((operation) => !profiles.has(operation));
     if (failing !== undefined) return `${failing} never succeeded (${failures.get(failing) ?? 'it does not replay'})`;
     // A program without `services` has a single service, "default". That name does not appear in the instance names.

@@ -2,7 +2,8 @@
  * The order of a comparison's work, as the tasks of an agenda.
  *
  * 1. Each operation is traced, which gives the list of places.
- * 2. For each tier of that list, the visits run their first phase, variations and second phase. A quick comparison ends here.
+ * 2. For each tier of that list, the visits run their first phase, variations and second phase. The whole recording is
+ *    replayed on two instances. A quick comparison ends here.
  * 3. The likely candidates of queued jobs are tried. The survey learns background work, jobs get their faults, and the survey ends.
  * 4. Each unit gets all its experiments. Those that have run before are not run again.
  *
@@ -13,8 +14,8 @@ import { intersects, joinUses } from '../../dependencies/index.ts';
 import type { Outcome, RecordedOperation, Work } from '../../experiments/index.ts';
 import { isKindOfRepetition } from '../../faults/index.ts';
 import type { Pair } from '../cases/candidate-cases.ts';
-import { namesPeriodicWork, parseFindingName } from '../cases/named-finding.ts';
-import { comparesRaces, listUnits, operationsNamedBy, type Unit, type Units } from '../cases/units.ts';
+import { namesWholeProgram, parseFindingName } from '../cases/named-finding.ts';
+import { comparesRaces, listReplayUnits, listUnits, operationsNamedBy, type Unit, type Units } from '../cases/units.ts';
 import { labelOf } from '../judge/finding.ts';
 import type { ComparedProgram, ComparisonOptions } from '../report/result.ts';
 import { findFurtherStates, findUnrelatedStates } from '../survey/further-states.ts';
@@ -81,7 +82,7 @@ export class SearchOrder {
     const isWanted = (pair: Pair): boolean =>
       extent !== 'survey' &&
       comparesRaces(program) &&
-      !namesPeriodicWork(request.only) &&
+      !namesWholeProgram(request.only) &&
       (askedFor === null || (survey.starts.recorded !== undefined && labelOf(pair) === labelOf(askedFor.operations)));
     runner.findings.searchesPair = request.keepGoing && askedFor !== null && askedFor.operations.length > 1;
     this.visits = new PlaceVisits(survey, runner, isWanted);
@@ -246,6 +247,8 @@ export class SearchOrder {
     const isForwardOnly = survey.starts.recorded?.isForwardOnly === true;
     if (!isForwardOnly) yield* this.visits.trySharedConnections(pairsOf(survey));
     yield* this.#runner.confirmWaiting();
+    const triesReplays = this.#request.only === undefined && this.#extent !== 'survey' && comparesRaces(this.#program);
+    for (const unit of triesReplays ? listReplayUnits(survey, this.#request, true) : []) yield* this.#runner.compareEarly(unit);
     this.hasEndedList = true;
     this.#runner.findings.searchesPair = false;
     this.isSurveyed = this.isQuick;

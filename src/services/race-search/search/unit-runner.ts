@@ -107,7 +107,7 @@ function isAlike(a: Objection, b: Objection): boolean {
 export class UnitRunner {
   readonly findings: Findings;
   readonly gaps = new Set<string>();
-  readonly done = { pairs: 0, triples: 0, retries: 0, redeliveries: 0, timers: 0 };
+  readonly done = { pairs: 0, triples: 0, retries: 0, redeliveries: 0, timers: 0, replays: 0 };
   readonly faultPlaces = new FaultPlaces();
   readonly #request: ComparisonOptions;
   readonly #runner: Runner;

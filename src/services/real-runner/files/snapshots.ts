@@ -26,7 +26,7 @@ import type { Overlay } from './layer.ts';
 import { isWithin } from './mount-table.ts';
 
 /** `original` is before `setup`, `first` after `prepare`, and `checkpoint` the start of the current experiments. Kept states have numbers. */
-export type SnapshotName = 'original' | 'after-setup' | 'first' | 'checkpoint' | number;
+export type SnapshotName = 'original' | 'after-setup' | 'first' | 'checkpoint' | `disk-${number}` | number;
 
 export interface FileChange {
   readonly path: string;
@@ -44,6 +44,8 @@ export interface RestoreOptions {
   readonly excluded?: readonly string[];
   /** No process uses the sockets and pipes in these folders any more. Elsewhere only new pipes are removed. */
   readonly idleFolders: readonly string[];
+  /** The checkpoint stays as it is. */
+  readonly keepsCheckpoint?: boolean;
   /** `changesSince` has just read the files. */
   readonly followsComparison?: boolean;
 }
@@ -196,7 +198,7 @@ export class Snapshots {
       writeEntry(path, saved, now?.kind === 'folder');
       this.#tracker.noteRestored(path, saved);
     }
-    this.#saved.set('checkpoint', snapshot);
+    if (options.keepsCheckpoint !== true) this.#saved.set('checkpoint', snapshot);
     return differences.map(describe);
   }
 }

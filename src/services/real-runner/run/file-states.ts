@@ -1,7 +1,7 @@
 /** Puts the files of a session back, as far as that is safe under its running processes. */
 
 import { isLog } from '../files/caches.ts';
-import { toBytePath } from '../files/change-tracker.ts';
+import { shownPath, toBytePath } from '../files/change-tracker.ts';
 import type { FileChange, SnapshotName } from '../files/snapshots.ts';
 import type { Deployment } from './deployment.ts';
 import type { Instance } from './instance.ts';
@@ -71,6 +71,21 @@ export class FileStates {
 
   async needsRestartToRewind(): Promise<boolean> {
     return this.startsWithNewFiles > this.#startsBeforeFirst || this.findRestartCause(await this.changesSince('first')) !== undefined;
+  }
+
+  /**
+   * Saves the files as the disk of the instance `from`, and shows the disk of `to`. Without `from`, both disks begin with the current
+   * files. Resolves with the paths that have changed.
+   */
+  async switchDisk(from: number | undefined, to: number): Promise<readonly string[]> {
+    const { files, instances, sqlite } = this.#deployment;
+    await files.ask({ do: 'save', names: from === undefined ? ['disk-0', 'disk-1'] : [`disk-${from}`] });
+    const changes = from === undefined ? [] : await this.changesSince(`disk-${to}`);
+    if (changes.every(({ path }) => isLog(path))) return [];
+    const spared = [...this.#findHeldFiles(changes, instances), ...changes.flatMap(({ path }) => (isLog(path) ? path : []))];
+    const options = { spared, excluded: sqlite.restoredFiles, idleFolders: [], keepsCheckpoint: true };
+    const restore = (): Promise<readonly FileChange[]> => files.ask({ do: 'restore', name: `disk-${to}`, options });
+    return (await restore().catch(restore)).flatMap(({ path, kind }) => (kind === 'folder' ? [] : shownPath(path)));
   }
 
   /** Resolves with false if running processes have prevented it. Rejects with LC_ENVIRONMENT. */

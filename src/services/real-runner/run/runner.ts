@@ -6,6 +6,7 @@ import {
   type Experiment,
   type ExperimentReply,
   type ExperimentRequest,
+  isWholeRun,
   type Outcome,
   type Patch,
   REAL_TIME_ABILITIES,
@@ -81,6 +82,7 @@ export class RealRunner implements Runner {
   /** Told of each outcome. */
   onOutcome = (_experiment: Experiment, _outcome: Outcome): void => undefined;
   readonly #session: Session;
+  readonly #programAbilities: Ability[] = [];
   /** Null without a recording. */
   readonly #start: CurrentStart | null;
   readonly #groupEnds = new Map<string, number>();
@@ -112,6 +114,8 @@ export class RealRunner implements Runner {
     this.instanceNames = deployment.instances.map(({ name }) => name);
     this.frontCount = deployment.fronts.length;
     this.hasSeveralInstances = new Set(deployment.instances.map(({ service }) => service)).size < deployment.instances.length;
+    if (!program.runsTests) this.#programAbilities.push('replay');
+    if (!program.runsTests && this.frontCount > 1 && deployment.fronts[0]?.backgroundWrites.size) this.#programAbilities.push('start');
     const { observations } = this;
     const hasWorkers = deployment.instances.some(({ endpoint }) => endpoint === null);
     this.timing = {
@@ -137,7 +141,11 @@ export class RealRunner implements Runner {
   }
 
   get abilities(): readonly Ability[] {
-    return [...REAL_TIME_ABILITIES, ...(this.#session.deployment.clock.obstacle === null ? SKIPPED_TIME_ABILITIES : [])];
+    return [
+      ...REAL_TIME_ABILITIES,
+      ...this.#programAbilities,
+      ...(this.#session.deployment.clock.obstacle === null ? SKIPPED_TIME_ABILITIES : []),
+    ];
   }
 
   get servesInTurn(): boolean {
@@ -190,8 +198,8 @@ export class RealRunner implements Runner {
   async #reply({ experiment, processes }: ExperimentRequest): Promise<ExperimentReply> {
     try {
       if (experiment.patch !== undefined) await this.#usePatch(experiment.patch);
-      // Interval timers count from process start, so every periodic experiment needs new processes.
-      if (experiment.schedule.kind === 'periodic') this.#requireRestart();
+      // Interval timers count from process start, so every periodic experiment needs new processes too.
+      if (experiment.schedule.kind === 'periodic' || isWholeRun(experiment)) this.#requireRestart();
       const reply = await this.#carryOut(experiment, processes);
       const repeat = async (restarts: boolean): Promise<Outcome> => {
         if (restarts) this.#requireRestart();
@@ -319,8 +327,11 @@ export class RealRunner implements Runner {
     const [session, { clock }] = [this.#session, this.#session.deployment];
     const key = keyOfTwins(experiment);
     const effort = this.#needsRestart ? 'restart' : this.#hasRestarted && this.#keepsLoginsInMemory ? 'rebuild' : 'continue';
-    this.#noteBuilt((await this.#start?.enter(experiment, effort)) ?? null);
-    await this.#reset(processes !== 'any' && processes !== 'traced');
+    // An experiment with the start resets the servers itself.
+    if (experiment.schedule.kind !== 'start') {
+      this.#noteBuilt((await this.#start?.enter(experiment, effort)) ?? null);
+      await this.#reset(processes !== 'any' && processes !== 'traced');
+    }
     // Its outcome may become the evidence of a finding.
     const traced = processes === 'own' || processes === 'traced' ? session.deployment.instances : [];
     for (const { sources } of traced) sources.startTracing();
@@ -347,13 +358,13 @@ export class RealRunner implements Runner {
     this.#hasRestarted ||= hasLostProcess;
     this.#needsRestart = [outcome.answers, outcome.prefixAnswers, outcome.probeAnswers].flat().some(({ error }) => error === 'LC_TIMEOUT');
     if (experiment.isTwin !== true) this.#groupEnds.set(key, Math.min(clock.dateMs, stage.groupEndMs));
-    this.#mustStopAll = mustRestart || needsRestart || stage.jobs.hasJobInMemory;
+    this.#mustStopAll = mustRestart || needsRestart || stage.jobs.hasJobInMemory || isWholeRun(experiment);
     this.#needsRestart ||= this.#mustStopAll;
     const { hasLateFile } = session.deployment.sqlite;
     if (hasLateFile) await session.readStoredCode();
     if (stage.isSpoiled || mustRepeat || hasLateFile) return null;
     const { logins } = session.test;
-    if (logins === null) return { outcome, isFresh };
+    if (logins === null || isWholeRun(experiment)) return { outcome, isFresh: isFresh || isWholeRun(experiment) };
     const endsWithoutClient = outcome.stall !== undefined || (schedule.kind === 'retry' && outcome.hit?.step.isBackground === true);
     const loginNeededUntilMs = endsWithoutClient && experiment.probes.length === 0 ? stage.lastRequestMs : stage.groupEndMs;
     // A server-side login session may expire during a stall or a long wait.

@@ -20,7 +20,7 @@ import type { Instance } from './instance.ts';
 import { describeOutput } from './output.ts';
 import { adoptSetup, describeBeforeSetup, saveSetup } from './saved-setup.ts';
 import { runSetup } from './setup.ts';
-import { TestCode } from './test-code.ts';
+import { type CallContext, TestCode } from './test-code.ts';
 import { abortable, Waiting } from './waiting.ts';
 
 /** For the work that a service goes on with after it listens, or after its last answer to `prepare`. */
@@ -40,6 +40,7 @@ export interface CallOptions {
   readonly streamName: string;
   /** Is added to the client's timeout. */
   readonly delayMs: number;
+  readonly send?: CallContext['send'];
 }
 
 /** The databases, the files and the state of the test at a checkpoint. */
@@ -68,6 +69,8 @@ export class Session {
   storedCode = new StoredCode();
   /** How long the services have taken to start and to be prepared. */
   launchMs = 0;
+  /** The databases hold the result of an experiment with the start, so only `renew` leads to a known state. */
+  needsRenewal = false;
   /** Called after each answer to the test. */
   onAnswer = (): void => undefined;
   /** Awaited between the start and `prepare`. */
@@ -168,9 +171,18 @@ export class Session {
   async renew(): Promise<void> {
     await this.deployment.reset();
     await this.deployment.clock.setDateBack();
-    this.#checkpointDateMs = 0;
+    [this.#checkpointDateMs, this.needsRenewal] = [0, false];
     await this.#repeatWithNewSetup(() => this.#launch());
     await this.watchContents();
+  }
+
+  /** Returns to the result of `setup`, and starts only the other services that listen. */
+  async returnToSetup(): Promise<void> {
+    const { deployment } = this;
+    this.needsRenewal = true;
+    await deployment.reset();
+    await this.setUp();
+    await deployment.start(deployment.instances.filter((each) => each.options.mustListen && !deployment.fronts.includes(each)));
   }
 
   /**
@@ -337,7 +349,7 @@ export class Session {
     const { tap } = this.deployment;
     for (let round = 1; ; round++) {
       await this.pause();
-      if (!(await abortable((this.contents as Contents).restore(), this.signal))) return false;
+      if (this.needsRenewal || !(await abortable((this.contents as Contents).restore(), this.signal))) return false;
       if (!(await this.deployment.fileStates.restore(files))) return false;
       if (!tap.resume() || round === MOST_RESTORES) return this.test.restore();
       // Late work of an earlier experiment must not count for the next.
@@ -372,7 +384,7 @@ export class Session {
   /** Forgets the checkpoint, and returns to the state after `prepare`. New processes may need the logins of `prepare` made again. */
   async rewind(restarts: boolean): Promise<void> {
     const { instances, fileStates } = this.deployment;
-    if (restarts && this.program.prepare !== undefined) return this.renew();
+    if (this.needsRenewal || (restarts && this.program.prepare !== undefined)) return this.renew();
     if (restarts) await Promise.all(instances.map((instance) => instance.stop()));
     await this.pause();
     const isRewound = await abortable((this.contents as Contents).rewind(), this.signal);
@@ -382,13 +394,13 @@ export class Session {
   }
 
   /** Starts the operation. Its first request waits at the gate. */
-  call(call: OperationCall, { state, streamName, delayMs }: CallOptions): Caller {
+  call(call: OperationCall, { state, streamName, delayMs, send }: CallOptions): Caller {
     const { fronts } = this.deployment;
     const [callId, url] = [String(this.#nextCallId++), this.#fronts.urlOf(fronts[call.instance % fronts.length] as Instance)];
     for (const [id, { answer }] of this.#callers) if (answer !== null) this.#callers.delete(id);
     const caller = new Caller(call, {
       timeoutMs: this.program.timeoutMs + delayMs,
-      perform: (random) => this.test.perform({ operation: call.operation, id: call.id, url, state, random, callId, streamName }),
+      perform: (random) => this.test.perform({ operation: call.operation, id: call.id, url, state, random, callId, streamName, send }),
       instanceAfter: (instance, offset) => {
         const all = this.#instancesOf(instance.service);
         return all[(all.indexOf(instance) + offset) % all.length] as Instance;

@@ -19,6 +19,8 @@ import { LONGEST_POLL_PAUSE_MS, SLOWEST_POLL_MS } from '../network/routine.ts';
 import type { Tap } from '../network/tap.ts';
 import type { Caller } from './caller.ts';
 import { ExperimentJobs } from './experiment-jobs.ts';
+import { ExperimentReplays } from './experiment-replays.ts';
+import { ExperimentStarts } from './experiment-starts.ts';
 import { findLoginLock, type LoginWait, observeWait } from './login-lock.ts';
 import type { Session } from './session.ts';
 
@@ -61,6 +63,8 @@ export class RealStage implements Stage {
     },
   };
   readonly jobs: ExperimentJobs;
+  readonly replays: ExperimentReplays;
+  readonly starts: ExperimentStarts;
   readonly #tap: Tap;
   readonly #session: Session;
   readonly #experiment: Experiment;
@@ -79,6 +83,8 @@ export class RealStage implements Stage {
     this.control = this.#tap.control;
     this.timing = timing;
     this.jobs = new ExperimentJobs(session, observations.lostJobs, timing);
+    this.replays = new ExperimentReplays(session);
+    this.starts = new ExperimentStarts(session);
   }
 
   get nowMs(): number {
@@ -108,7 +114,7 @@ export class RealStage implements Stage {
 
   begin(call: OperationCall, delayMs: number): void {
     const streamName = `${call.id} ${this.#experiment.isTwin === true}`;
-    this.#callers.set(call.id, this.#session.call(call, { state: this.state, streamName, delayMs }));
+    this.#callers.set(call.id, this.#session.call(call, { state: this.state, streamName, delayMs, ...this.replays.optionsOf(call) }));
   }
 
   /** Lets time pass while a step is held. Returns early if the service stops waiting for that step. */
@@ -228,8 +234,8 @@ export class RealStage implements Stage {
 
   async recover(): Promise<void> {
     const { schedule } = this.#experiment;
-    const keepsOneInstance = 'hasOneInstance' in schedule && this.#hasBegunGroup;
-    if (!keepsOneInstance && this.#session.deployment.instances.some(({ isUp }) => !isUp)) await this.#session.start();
+    const keepsInstancesDown = ('hasOneInstance' in schedule || schedule.kind === 'start') && this.#hasBegunGroup;
+    if (!keepsInstancesDown && this.#session.deployment.instances.some(({ isUp }) => !isUp)) await this.#session.start();
   }
 
   beginAlone(call: OperationCall, state: unknown): Caller {
@@ -274,7 +280,8 @@ export class RealStage implements Stage {
   async carryOut(): Promise<Omit<Outcome, 'prepared'>> {
     const { calls, schedule, isTwin = false } = this.#experiment;
     this.#observations.count++;
-    this.#tap.pollLocks.isEnabled = (schedule.kind === 'serial' && schedule.hold === undefined) || schedule.kind === 'late-job';
+    this.#tap.pollLocks.isEnabled =
+      (schedule.kind === 'serial' && schedule.hold === undefined) || ['late-job', 'replay'].includes(schedule.kind);
     this.#session.outside.beginExperiment(this.state, isTwin ? 2 : 1);
     const whole = await runPhases(this, this.#experiment, faultOf(this.#experiment)?.run);
     const observed = this.jobs.withoutQueues(whole, this.#experiment, this.#stall !== undefined);

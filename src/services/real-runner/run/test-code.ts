@@ -29,6 +29,8 @@ export interface CallContext {
   readonly callId: string;
   /** Calls with the same name draw the same numbers from `Math.random` and `crypto`. */
   readonly streamName: string;
+  /** Runs in place of the operation. */
+  readonly send?: ((url: string) => unknown) | undefined;
 }
 
 type SqlOptions = { readonly database?: string; readonly server?: SqlDatabase };
@@ -151,8 +153,9 @@ export class TestCode {
     return true;
   }
 
-  perform({ operation, id, url, state, random, callId, streamName }: CallContext): unknown {
+  perform({ operation, id, url, state, random, callId, streamName, send }: CallContext): unknown {
     const context = { ...this.#surroundings(url, state), round: 1, id, random };
-    return this.run(() => this.#parts.program.operations[operation]?.(context), { callId, random: new Random(0, 'client', streamName) });
+    const perform = (): unknown => (send === undefined ? this.#parts.program.operations[operation]?.(context) : send(url));
+    return this.run(perform, { callId, random: new Random(0, 'client', streamName) });
   }
 }

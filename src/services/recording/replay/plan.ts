@@ -13,6 +13,7 @@ import { Winners } from '../winners.ts';
 import { cookiesOf, jarAfter } from './cookies.ts';
 import { mayBeToken, type Origin, OriginIndex } from './origins.ts';
 import { isOwnKey } from './own-keys.ts';
+import { findViews } from './views.ts';
 
 export interface PlannedRequest extends Role {
   /** Among the entries. */
@@ -134,8 +135,8 @@ function findCookieSources(all: readonly PlannedRequest[], needed: ReadonlySet<P
   return names;
 }
 
-/** `takenNames` are those of the operations that were written by hand. */
-export function planReplay(entries: readonly Entry[], takenNames: readonly string[] = []): Plan {
+/** `takenNames` are those of the operations that were written by hand. `hasViews` adds reading requests on which nothing depends. */
+export function planReplay(entries: readonly Entry[], takenNames: readonly string[] = [], hasViews = false): Plan {
   const roles = new Roles(takenNames);
   const all = entries
     .map((entry, index) => ({ ...roles.add(entry), index, entry }))
@@ -155,6 +156,7 @@ export function planReplay(entries: readonly Entry[], takenNames: readonly strin
   for (const request of all) request.winners.push(...winners.add(request));
   findOrigins(all);
   const needed = findChanging(all, roles);
+  for (const view of hasViews ? findViews(all) : []) needed.add(view);
   for (const request of all.toReversed())
     for (const origin of needed.has(request) ? [...request.origins.values()].flat() : []) {
       const source = all[origin.index] as PlannedRequest;

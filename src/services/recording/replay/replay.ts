@@ -69,6 +69,8 @@ export interface ReplayedAnswer {
   readonly refusal: Refusal | null;
 }
 
+type SentResult = Omit<ReplayedAnswer, 'response'> & { readonly response: ResponseMessage | null };
+
 const CONFLICT = 409;
 export const TIMEOUT_MS = 120_000;
 const MAIL_POLL_MS = 100;
@@ -145,15 +147,34 @@ export class Replay {
 
   async advance({ before, without }: StartingState, context: ReplayContext): Promise<void> {
     for (const planned of this.#plan.requests.slice(this.#next)) {
-      await this.#readMail(planned, context);
-      const prepared = this.prepare(planned);
-      this.#prepared.set(planned, prepared);
+      const cookies = await this.#prepareNext(planned, context);
       if (planned.name === before) return;
-      if (this.#next === 0 || !planned.entry.mail.every(isMail)) this.#earlierCalls.set(planned, new Set(context.calls?.()));
-      if (without.includes(planned.name)) this.#omit(planned, cookiesOf(prepared.request));
-      else await this.#replay(planned, cookiesOf(prepared.request), context, before === null || this.#omitted.size === 0);
+      this.#noteCalls(planned, context);
+      if (without.includes(planned.name)) this.#omit(planned, cookies);
+      else await this.#replay(planned, cookies, context, before === null || this.#omitted.size === 0);
       this.#next++;
     }
+  }
+
+  /** Replays one request. The response is null if none has come. */
+  async sendNext(context: ReplayContext): Promise<SentResult> {
+    const planned = this.#plan.requests[this.#next] as PlannedRequest;
+    const cookies = await this.#prepareNext(planned, context);
+    this.#noteCalls(planned, context);
+    this.#next++;
+    return this.#replay(planned, cookies, context, true);
+  }
+
+  /** Returns the cookies that the request sends. */
+  async #prepareNext(planned: PlannedRequest, context: ReplayContext): Promise<Jar> {
+    await this.#readMail(planned, context);
+    const prepared = this.prepare(planned);
+    this.#prepared.set(planned, prepared);
+    return cookiesOf(prepared.request);
+  }
+
+  #noteCalls(planned: PlannedRequest, context: ReplayContext): void {
+    if (this.#next === 0 || !planned.entry.mail.every(isMail)) this.#earlierCalls.set(planned, new Set(context.calls?.()));
   }
 
   /** The request of that name, as it was or would be sent. */
@@ -198,7 +219,7 @@ export class Replay {
     this.#jars.set(planned, planned.isLogout ? new Map(ofVisitor) : sent);
   }
 
-  async #replay(planned: PlannedRequest, sent: Jar, context: ReplayContext, mustSucceed: boolean): Promise<void> {
+  async #replay(planned: PlannedRequest, sent: Jar, context: ReplayContext, mustSucceed: boolean): Promise<SentResult> {
     const { name, entry, isReading, isOperation, isRefused } = planned;
     const { response, refusal } = await this.send(planned, context.url, 0, TIMEOUT_MS).catch((error: Error) => {
       if (error instanceof LightconeError && error.code === 'LC_USAGE') throw error;
@@ -209,12 +230,13 @@ export class Replay {
     this.statuses.set(name, refusal?.status ?? response?.status ?? 0);
     this.#jars.set(planned, response === null ? sent : jarAfter(sent, response, Date.now()));
     for (const [origin, value] of response === null ? [] : valuesIn(response, planned)) this.#values.set(origin, value);
-    if (isReading && !isOperation) return;
+    if (isReading && !isOperation) return { response, refusal };
     if (refusal !== null && !isRefused && planned.winners.length === 0 && mustSucceed) {
       const hidden = describeHiddenValues(this.#prepared.get(planned)?.request ?? entry.request, entry.variables);
       this.failures.set(name, `${name} (${describeRequest(entry.request)}) no longer replays: it got ${refusal.reason}${hidden}`);
     }
     await context.settle(name);
+    return { response, refusal };
   }
 
   #sourceOf({ index }: Origin): PlannedRequest {

@@ -49,8 +49,9 @@ function createdIdsOf(planned: PlannedRequest | undefined): readonly Origin[] {
 export function reduceEntries(
   entries: readonly Entry[],
   isPublic: (label: string, origin: Origin, entry: Entry) => boolean,
+  hasViews = false,
 ): readonly ReducedAnswer[] {
-  const { requests } = planReplay(entries);
+  const { requests } = planReplay(entries, [], hasViews);
   const byIndex = new Map(requests.map((request) => [request.index, request]));
   const sent = new Set(
     requests.flatMap(({ entry, isOperation }) => (isOperation ? sentValuesOf(entry.request).map(({ value }) => value) : [])),
@@ -102,7 +103,7 @@ function withRenewedCookiesOnly({ request, response, startedMs }: Entry): Reques
 /** Reduces the entries that Lightcone has recorded itself. `envValues` stay, for the caller to replace by placeholders. */
 export function entriesToKeep(entries: readonly Entry[], envValues: Iterable<string> = []): readonly KeptEntry[] {
   const ofEnv = new Set(envValues);
-  const answers = reduceEntries(entries, (label) => ofEnv.has(label));
+  const answers = reduceEntries(entries, (label) => ofEnv.has(label), true);
   const requests = answers.map(({ entry }) => entry.request);
   const sentCookies = new Set(requests.flatMap((request) => [...cookiesOf(request)].map((cookie) => cookie.join('='))));
   const hasMail = entries.some(({ mail }) => mail.length > 0);

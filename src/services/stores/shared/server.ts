@@ -133,6 +133,8 @@ export interface DatabaseServer extends ServerQueries {
   countLockWaits(): Promise<number>;
   /** Makes the blocked commands in `verbs` time out now. Their wall-clock deadlines are far off once the date is set back. */
   endBlocking?(verbs: ReadonlySet<string>): Promise<void>;
+  /** The number of rows or documents in each table of the services' database. Absent for a store without tables. */
+  countRows?(): Promise<{ readonly [table: string]: number }>;
   /** Called each time the clock skips forward. */
   noteSkipped?(ms: number): void;
   /** Starts to record changes. It is called when the services have started, and again only after `reset` or after the stores were closed. */

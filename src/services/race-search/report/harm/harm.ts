@@ -142,5 +142,5 @@ function damageOf(objection: Objection): string {
 
 export function harmOf(objection: Objection): string {
   const circumstance = faultOf(objection.trial.experiment)?.circumstance(objection.trial) ?? circumstanceOf(objection.trial);
-  return damageOf(objection) + (circumstance === null ? '' : `, when ${circumstance}`);
+  return damageOf(objection) + (circumstance === null ? '' : `, when ${circumstance}`) + (objection.remark ?? '');
 }

@@ -114,6 +114,12 @@ export const openMongodbServer: OpenServer = async (database, keeper) => {
       return admitWithRewriter(client, arrival, address, createLoginRewriter(login, member, replicaSet), streams);
     },
     mongodb: async (command) => [...(await ask(command, '$db' in command ? String(command.$db) : findDatabaseOfServices()))],
+    async countRows() {
+      const [counts, name] = [{} as { [table: string]: number }, findDatabaseOfServices()];
+      for (const { name: table } of await ask({ listCollections: 1, filter: { type: 'collection' } }, name))
+        counts[String(table)] = Number((await ask({ aggregate: String(table), pipeline: [{ $count: 'n' }], cursor: {} }, name))[0]?.n ?? 0);
+      return counts;
+    },
     countLockWaits: async () => Number((await ask({ aggregate: 1, pipeline: LOCK_WAITS, cursor: {} }))[0]?.waits ?? 0),
     openStores: async () => [await openRealStore(async () => [await openMongodbStore(address, defaultName)])],
     async save(saved): Promise<SavedServer | null> {

@@ -3,6 +3,7 @@ import type { Duplex } from 'node:stream';
 import type { Connection, ConnectionOptions } from 'mysql2/promise';
 import { LightconeError } from '../../../../base/core/index.ts';
 import { type MovableStore, openRealStore, type Store } from '../../../database-changes/index.ts';
+import { countRowsOf } from '../../shared/row-counts.ts';
 import type { Admission, Arrival, DatabaseServer, Endpoint, OpenServer, SavedServer, ServerSpec } from '../../shared/server.ts';
 import { authorityOf, OpenStreams } from '../../shared/streams.ts';
 import { openMysqlStore } from '../changes/contents.ts';
@@ -19,6 +20,9 @@ import { type Account, openPlainSession, ServerConnection } from './server-login
 import { openSharedBackend } from './shared-backend.ts';
 import { startTemporaryBackend } from './temporary-backend.ts';
 import { TranslatingStream } from './translating-stream.ts';
+
+const TABLES = `SELECT table_name AS name, CONCAT('\`', REPLACE(table_name, '\`', '\`\`'), '\`') AS quoted FROM information_schema.tables
+  WHERE table_schema = DATABASE() AND table_type = 'BASE TABLE'`;
 
 class MysqlServer implements DatabaseServer {
   readonly label: string;
@@ -65,6 +69,10 @@ class MysqlServer implements DatabaseServer {
 
   countLockWaits(): Promise<number> {
     return countLockWaits(this.#session('lock waits', this.#backend.administrator), this.#backend.serviceAccount.user);
+  }
+
+  async countRows(): Promise<{ readonly [table: string]: number }> {
+    return countRowsOf((text) => this.sql(text, [], undefined), TABLES);
   }
 
   async sql(text: string, values: readonly unknown[], name: string | undefined): Promise<unknown[]> {

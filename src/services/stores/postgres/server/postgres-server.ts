@@ -3,6 +3,7 @@ import { Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
 import type { Client, ClientConfig } from 'pg';
 import { type MovableStore, openRealStore, type SqlSession, type Store } from '../../../database-changes/index.ts';
+import { countRowsOf } from '../../shared/row-counts.ts';
 import type { Admission, Arrival, DatabaseServer, Endpoint, OpenServer, SavedServer, ServerSpec } from '../../shared/server.ts';
 import { authorityOf, OpenStreams } from '../../shared/streams.ts';
 import { openPostgresStore } from '../changes/contents.ts';
@@ -19,6 +20,7 @@ import { openUsersCluster } from './users-cluster.ts';
 
 const CONNECTION_FAILURE = '08006';
 const HAS_TABLES = `SELECT FROM pg_class WHERE oid >= 16384 AND relkind IN ('r', 'p', 'S') AND relpersistence <> 't' LIMIT 1`;
+const TABLES = `SELECT relname AS name, relid::regclass::text AS quoted FROM pg_stat_user_tables WHERE schemaname NOT LIKE 'lightcone%'`;
 const MOST_IN_FOCUS = 4;
 
 interface Route {
@@ -100,6 +102,10 @@ class PostgresServer implements DatabaseServer {
     const { owner } = this.#cluster;
     const name = database === undefined ? await this.#findDatabaseOfServices() : await this.#findNamed(database);
     return rowsOf(await this.#session(`sql ${name}`, this.#configOf(owner, this.#cluster.realName(name))), text, values);
+  }
+
+  async countRows(): Promise<{ readonly [table: string]: number }> {
+    return countRowsOf((text) => this.sql(text, [], undefined), TABLES);
   }
 
   async countLockWaits(): Promise<number> {

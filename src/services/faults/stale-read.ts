@@ -1,0 +1,111 @@
+/**
+ * The replicas lag from the start of a change until the next change has been answered. The stored data has to be the same as without lag,
+ * and the client has to find what it has just written. Other stale answers are allowed.
+ */
+import { intersects, joinUses } from '../dependencies/index.ts';
+import { type Answer, asksToTryAgain, type OperationCall, type ReplaySchedule } from '../experiments/index.ts';
+import type { ServiceStep } from '../steps/index.ts';
+import type { CallFault, Trial } from './fault.ts';
+import { changeOf, diagnoseReplay, runReference, sendCall, settleAfter, stepsOfCall } from './replay.ts';
+
+/** A shorter value may be in an answer by chance. */
+const SHORTEST_VALUE = 2;
+
+/** The calls after the change `at` that may run during the lag. */
+function callsUnderLag(calls: readonly OperationCall[], { changes }: ReplaySchedule, at: number): readonly OperationCall[] {
+  const end = changes.find((id) => id > at) ?? Number.POSITIVE_INFINITY;
+  return calls.filter(({ id, replays }) => id > at && id <= end && replays !== 'extra');
+}
+
+/** The reads from a replica, by the calls after the change, of data that the change has written. */
+function staleReadsOf(trial: Trial<ReplaySchedule>, at: number): readonly ServiceStep[] {
+  const { writes } = joinUses(stepsOfCall(trial, at));
+  const later = callsUnderLag(trial.experiment.calls, trial.experiment.schedule, at).flatMap(({ id }) => stepsOfCall(trial, id));
+  return later.filter(({ isOnReplica, reads }) => isOnReplica && intersects(reads, writes));
+}
+
+export const staleRead: CallFault<ReplaySchedule> = {
+  name: 'stale-read',
+  askedBy: ['replica-lag'],
+  needs: { ability: 'lag', words: 'with replication lag' },
+  effect: 'replays',
+  findingKind: 'replica',
+  placeKind: 'lag',
+  isIn: ({ schedule }) => schedule.kind === 'replay' && schedule.fault === 'stale-read',
+  *cases(search) {
+    const { requests, isQuick } = search.replays;
+    const reference = isQuick ? null : yield* runReference(search);
+    if (reference === null) return;
+    const { changes } = reference.experiment.schedule;
+    // A view that is sent again has the cookies from before the change, so it would lack those that keep it on the primary.
+    const calls = reference.experiment.calls.filter(({ id }) => !['warming', 'again'].includes(requests[id - 1]?.extra ?? ''));
+    const tried = new Set<string>();
+    for (const at of changes) {
+      const reads = staleReadsOf(reference, at);
+      const key = JSON.stringify([requests[at - 1]?.kind, reads.map(({ signature }) => signature)]);
+      if (reads.length === 0 || tried.has(key)) continue;
+      tried.add(key);
+      const { client, typedValues = [] } = requests[at - 1] ?? {};
+      const ofClient = calls.flatMap(({ id }) => (requests[id - 1]?.client === client ? id : []));
+      const writer = { calls: ofClient, values: typedValues.filter(({ length }) => length >= SHORTEST_VALUE) };
+      yield* search.attempt({
+        ...reference.experiment,
+        calls,
+        schedule: { kind: 'replay', fault: 'stale-read', changes, at: [at], writer },
+      });
+    }
+  },
+  async run(stage, calls, schedule) {
+    const [answers, [at = 0], { lagMs }] = [[] as Answer[], schedule.at, stage.timing];
+    const lagging = callsUnderLag(calls, schedule, at);
+    let [isLagging, endMs] = [false, Number.POSITIVE_INFINITY];
+    const setLag = async (lags: boolean): Promise<void> => {
+      if (lags !== isLagging && !schedule.isReference) await stage.replays?.holdReplication(lags);
+      isLagging = lags;
+    };
+    for (const call of calls) {
+      // A client that stays on the primary for a while may leave it after that time, so the lag must be over by then.
+      await setLag(call.id === at || (isLagging && lagging.includes(call) && (call === lagging[0] || stage.nowMs < endMs)));
+      const answer = sendCall(stage, call);
+      // The request may wait until the replica has caught up.
+      if (isLagging && !(await stage.until(() => stage.callerOf(call.id).answer !== null, lagMs))) await setLag(false);
+      answers.push(await answer);
+      if (call.id === at) endMs = stage.nowMs + lagMs;
+      if (call.id !== at && !lagging.includes(call)) await settleAfter(stage, call, schedule);
+      if (call !== lagging.at(-1)) continue;
+      await setLag(false);
+      await settleAfter(stage, calls.find(({ id }) => id === at) as OperationCall, schedule);
+      await settleAfter(stage, call, schedule);
+    }
+    return { answers, hit: null, heldMs: 0, wasBlocked: false };
+  },
+  *judge(trial, oracle) {
+    const { calls, schedule } = trial.experiment;
+    const reference = yield* oracle.run({ ...trial.experiment, schedule: { ...schedule, isReference: true } });
+    const [[at = 0], { calls: ofWriter = [], values = [] } = {}] = [schedule.at, schedule.writer];
+    const answerIn = ({ outcome }: Trial, id: number): Answer | undefined => outcome.answers.find((answer) => answer.id === id);
+    const lagging = [at, ...callsUnderLag(calls, schedule, at).map(({ id }) => id)];
+    if (lagging.some((id) => asksToTryAgain(answerIn(trial, id)?.status ?? null))) return null;
+    const missesOwnWrite = (id: number): boolean => {
+      const [own, usual] = [answerIn(trial, id), answerIn(reference, id)];
+      const [text, usualText] = [own, usual].map((answer) => JSON.stringify(answer?.body ?? null)) as [string, string];
+      const lacks = (value: string): boolean => usualText.split(value).length > text.split(value).length;
+      return ofWriter.includes(id) && usual?.ok === true && (own?.ok !== true || (id !== at && values.some(lacks)));
+    };
+    const comparedIds = calls.flatMap(({ id }) => (!lagging.includes(id) || missesOwnWrite(id) ? id : []));
+    return (yield* oracle.compareReplays(trial, reference, { comparedIds }))?.objection() ?? null;
+  },
+  diagnose(steps, trial) {
+    const { harmful, rival, calls } = diagnoseReplay('replica behind', steps, trial);
+    const reads = staleReadsOf(trial, trial.experiment.schedule.at[0] as number);
+    const read = reads.findLast(({ call }) => call === `${calls?.[1].id}`) ?? reads[0];
+    const write = stepsOfCall(trial, calls?.[0].id ?? 0).find(({ writes }) => intersects(writes, read?.reads ?? []));
+    return { kind: 'replica behind', first: write ?? rival, rival: harmful && read, harmful: harmful ?? read, calls };
+  },
+  circumstance: ({ experiment }) => `the replica does not have the write of ${changeOf(experiment)?.operation} yet`,
+  describe: ({ experiment }, _, { lagMs }) => ({
+    sides: ['without lag', 'with replication lag'],
+    reference: 'a replica without lag',
+    events: [`The replica gets the writes of ${changeOf(experiment)?.operation} about ${lagMs} ms late, while the next requests run.`],
+  }),
+};

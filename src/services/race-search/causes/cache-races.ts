@@ -1,0 +1,39 @@
+/**
+ * Tells apart the two races between a recorded request that fills a cache and a writer. The usual fix of the first leaves the second.
+ *
+ *     early-clear   the writer clears the key before its commit, and the reader fills it with the old value in between
+ *     late-fill     the reader reads the old value, and fills the key only after the writer has committed and cleared it
+ */
+import { intersects, nameOfFact } from '../../dependencies/index.ts';
+import { faultOf } from '../../faults/index.ts';
+import { hasEffect, type ServiceStep } from '../../steps/index.ts';
+import { hasKeys } from '../../stores/index.ts';
+import type { Objection } from '../judge/judge.ts';
+import { differingFacts } from './damage.ts';
+
+export interface CacheRace extends Record<'clear' | 'fill' | 'commit', ServiceStep> {
+  readonly name: 'early-clear' | 'late-fill';
+}
+
+/** Undefined for any other objection. */
+export function cacheRaceOf(objection: Objection): CacheRace | undefined {
+  const { experiment, outcome } = objection.trial;
+  const reader = experiment.calls.find(({ operation }) => experiment.probes.some((probe) => probe.operation === operation));
+  const { extra, missing } = differingFacts(objection);
+  const isOfCache = [...extra, ...missing].every(({ store, kind }) => hasKeys(store) || kind === 'read');
+  if (reader === undefined || experiment.start === undefined || faultOf(experiment) !== undefined || !isOfCache) return undefined;
+  const steps = outcome.steps.filter(({ call }) => call !== undefined);
+  const writesKey = ({ peer, writes }: ServiceStep): boolean => hasKeys(peer) && intersects(writes, extra.map(nameOfFact));
+  const fill = steps.findLast((step) => step.call === `${reader.id}` && writesKey(step));
+  const ofWriter = steps.filter(({ call }) => call !== `${reader.id}`);
+  // A command that deletes an absent key names no data.
+  const clear = ofWriter.findLast(writesKey) ?? ofWriter.findLast(({ peer, kind }) => hasKeys(peer) && kind !== 'read');
+  const commit = ofWriter.findLast((step) => !hasKeys(step.peer) && (step.kind === 'commit' || (step.kind !== 'call' && hasEffect(step))));
+  if (fill === undefined || clear === undefined || commit === undefined) return undefined;
+  return {
+    name: steps.indexOf(fill) < steps.indexOf(commit) && steps.indexOf(clear) < steps.indexOf(fill) ? 'early-clear' : 'late-fill',
+    clear,
+    fill,
+    commit,
+  };
+}
