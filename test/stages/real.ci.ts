@@ -12,7 +12,7 @@ describe.skipIf(whyNoFence() !== null)('the stage of real processes (needs the f
   let runner: Runner;
   beforeAll(async () => {
     const folder = writeService();
-    const session = new Session(programIn(folder, definition), { isFenced: true, skipsTime: true });
+    const session = new Session(programIn(folder, { ...definition, replicas: { postgres: 1 } }), { isFenced: true, skipsTime: true });
     const close = () => session.close().finally(() => rmSync(folder, { recursive: true, force: true }));
     runner = await openRunner(session).catch((error) => close().then(() => Promise.reject(error)));
     return close;

@@ -55,7 +55,7 @@ export interface ServiceDefinition extends StartFields {
   readonly databases?: readonly DatabaseName[];
   /**
    * Real replicas of the databases, which lag and fail over: `{ postgres: 1 }`. `DATABASE_URL` and `REDIS_URL` then follow the primary,
-   * and `DATABASE_REPLICA_URL` and `REDIS_REPLICA_URL` lead to a replica.
+   * and `DATABASE_REPLICA_URL` and `REDIS_REPLICA_URL` lead to a replica. On real processes, PostgreSQL and MySQL get one replica, which lags.
    */
   readonly replicas?: ReplicasDefinition;
   /** The settings of the database servers, the databases and users that they hold, and further addresses that lead to them. */
@@ -242,9 +242,16 @@ function refuseCommands(given: Given, source: string): void {
 }
 
 /** `taken`: the names of the services and their instances. */
-function checkedDatabases(given: Given, databases: readonly DatabaseName[], taken: readonly unknown[], source: string, base: URL) {
+function checkedDatabases(
+  given: Given,
+  databases: readonly DatabaseName[],
+  taken: readonly unknown[],
+  source: string,
+  base: URL,
+  runner: Runner,
+) {
   if (given.servers !== undefined) checkServers(given.servers, databases, source);
-  const clusters = given.replicas === undefined ? undefined : checkedClusters(given.replicas, databases, source);
+  const clusters = given.replicas === undefined ? undefined : checkedClusters(given.replicas, databases, source, runner);
   const hostNames = databases.flatMap((name) => hostNamesOf(name, { clusters }));
   const clash = hostNames.find((name) => taken.includes(name));
   if (clash !== undefined)
@@ -290,7 +297,7 @@ export function checkedService(
     return refuse(source, `\`allowUncaught\` must be true, false or a regular expression, not ${JSON.stringify(given.allowUncaught)}`);
   const processes = checkedProcesses(given, source, base);
   const services = (processes.instances ?? []).flatMap(({ name, service }) => [name, service]);
-  const { hostNames, checked } = checkedDatabases(given, databases, services, source, base);
+  const { hostNames, checked } = checkedDatabases(given, databases, services, source, base, runner);
   const taken = [...hostNames, ...services] as readonly string[];
   return {
     ...(given as unknown as ServiceDefinition),

@@ -98,7 +98,7 @@ export interface Stage {
   /** Something has happened that `until` may wait for. */
   changed(): void;
   /** All replicas get nothing from their primaries for that long. */
-  delayReplication(ms: number): void;
+  delayReplication(ms: number): void | Promise<void>;
   /** Waits until all instances are up. */
   recover(): Promise<void>;
 }

@@ -19,7 +19,7 @@ export const lag: CallFault<RetrySchedule> = {
     // Lag delays all writes, so one experiment is enough.
     stepsIn: (path) => path.filter(isReadBack).slice(0, 1),
     async inject(stage, runCall) {
-      stage.delayReplication(stage.timing.lagMs);
+      await stage.delayReplication(stage.timing.lagMs);
       await runCall('hold');
       await stage.sleep(stage.timing.lagMs);
     },

@@ -19,6 +19,7 @@ export type {
   RealProgram,
   RealService,
   RealSetupStep,
+  ReplicaRoutes,
 } from './program.ts';
 export { type RecordedSession, recordRequests } from './record/record-requests.ts';
 export type { ReplayAnew } from './record/trial-replays.ts';

@@ -43,8 +43,20 @@ interface FunctionStep {
 /** `label` is how the output names the step. */
 export type RealSetupStep = { readonly label: string } & (Launch | FunctionStep);
 
+/** What leads to the read replica of a database. */
+export interface ReplicaRoutes {
+  /** The number of replicas that the services are told of. One real replica stands for all. */
+  readonly count: number;
+  /** The environment variables whose addresses are replaced with the replica's. */
+  readonly variables: readonly string[];
+  /** Within the fence, these hosts lead to the replica at any port of the database, and these ports at any host. */
+  readonly hosts: readonly string[];
+  readonly ports: readonly number[];
+}
+
 export interface RealDatabase extends ServerSpec {
   readonly kind: DatabaseName;
+  readonly replica?: ReplicaRoutes | undefined;
   /** Within the fence, these ports lead to it at any host, besides its usual port. */
   readonly ports: readonly number[];
   /** Within the fence, these Unix sockets lead to it, besides its usual ones. */

@@ -18,6 +18,8 @@ import {
 export interface AddressInFile extends Address {
   readonly path: string;
   readonly line: number;
+  /** Its key and the keys above it, separated by spaces. */
+  readonly keys: string;
   /** Present if the address is only the default of this environment variable. */
   readonly variable?: string | undefined;
 }
@@ -165,7 +167,13 @@ export function parseConfiguration(text: string, path: string): Configuration {
     return address === null ? [] : [{ setting, address }];
   });
   return {
-    addresses: found.map(({ setting: { line, variable }, address }) => ({ ...address, path, line, variable })),
+    addresses: found.map(({ setting: { line, variable, key, scope }, address }) => ({
+      ...address,
+      path,
+      line,
+      variable,
+      keys: [key, ...scope.slice(0, -1)].join(' '),
+    })),
     defaults: Object.fromEntries(
       found.flatMap(({ setting: { variable, value } }) => (variable === undefined ? [] : [[variable, value]])).reverse(),
     ),

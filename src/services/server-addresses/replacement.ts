@@ -4,7 +4,7 @@ import { type DatabaseName, databaseNames, hasRows, kindAtPort } from '../stores
 import { type Address, findAddresses, type ServerKind, type Target, type Variables } from './addresses.ts';
 
 /** The temporary servers. */
-export type Targets = { readonly [kind in DatabaseName]?: Required<Target> } & { readonly mail?: Target };
+export type Targets = { readonly [kind in DatabaseName]?: Required<Target> & { readonly replica?: Target } } & { readonly mail?: Target };
 
 /** A name below `.invalid` never resolves, whatever port a client adds. It also tells the user why the connection failed. */
 const nowhere = (kind: ServerKind): Target => ({ host: `no-${kind === 'other' ? 'such' : kind}-server-in-lightcone.invalid`, port: 1 });
@@ -38,7 +38,9 @@ export function clientVariables({ postgres, mysql }: Targets, isFenced: boolean)
 export function replaceAddresses(variables: Variables, targets: Targets, servicePorts: readonly number[] = []): Variables {
   const databases = Object.keys(targets).flatMap((key) => databaseNames.filter((kind) => kind === key));
   const temporaryAt = ({ host, port }: Address): Target | undefined =>
-    Object.values(targets).find((target) => target.host === host && target.port === port);
+    [...Object.values(targets), ...databases.flatMap((kind) => targets[kind]?.replica ?? [])].find(
+      (target) => target.host === host && target.port === port,
+    );
   const isService = ({ host = 'localhost', port = 0 }: Address): boolean =>
     /^(localhost|127\.[\d.]+)$/.test(host) && servicePorts.includes(port);
   const changes = findAddresses(variables).map((address) => {

@@ -61,6 +61,7 @@ export type {
   KeptProcess,
   LoginWatch,
   Original,
+  Replica,
   SavedServer,
   ServerPlace,
   ServerQueries,
@@ -106,7 +107,7 @@ export {
   withRowLock,
 } from './statements.ts';
 export { describeExchanges, type StepContent, StepReader } from './step-reader.ts';
-export { DEFAULT_DATABASE, type ServerStore } from './store.ts';
+export { DEFAULT_DATABASE, type ReplicaRunner, type ServerStore } from './store.ts';
 export {
   cannotBeHeld,
   createDecoder,

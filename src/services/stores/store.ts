@@ -44,6 +44,8 @@ export interface Signs {
   isGreeting?(bytes: Buffer): boolean;
 }
 
+export type ReplicaRunner = 'simulator' | 'processes';
+
 /** A store that `databases` of a definition can name. Its server and its copier are loaded only when they are needed. */
 export interface ServerStore extends StoreDefinition {
   readonly signs: Signs;
@@ -56,6 +58,8 @@ export interface ServerStore extends StoreDefinition {
   /** Absent if the database cannot have `replicas`. */
   readonly replicas?: {
     readonly urlVariable: string;
+    /** The runners that can start replicas of this store. */
+    readonly runners: readonly ReplicaRunner[];
     /** What a service does to wait for replicas. Absent if `synchronous` can be set. */
     readonly insteadOfSynchronous?: string;
     /** Present if clients find the primary themselves, from a list of the members. */

@@ -86,8 +86,8 @@ function checkSearchable(program: TranslatedProgram, only: string | undefined, i
 
 /** Returns the function that judges the result of a search that begins now. */
 function beginCheck(file: string, programNow: () => TranslatedProgram, args: Arguments, io: Io, redact: Redactor) {
-  const { name, unreplaced, faults } = programNow();
-  const { keepGoing, notTested, generalLimits } = searchAsked(args, faults);
+  const { name, unreplaced, faults, databases } = programNow();
+  const { keepGoing, notTested, generalLimits } = searchAsked(args, faults, databases);
   const [startMs, announced] = [io.nowMs(), new AnnouncedFindings()];
   const isNarrowed = ['only', 'faults', 'nodes'].some((option) => args.has(option));
   const circumstances = { keepGoing, only: args.text('only'), generalLimits, isNarrowed };
@@ -107,7 +107,7 @@ function beginCheck(file: string, programNow: () => TranslatedProgram, args: Arg
 async function search(file: string, given: TranslatedProgram, args: Arguments, io: Io, redact: Redactor): Promise<number> {
   let program = given;
   const [only, isFenced] = [args.text('only'), !args.has('no-fence')];
-  const { interruptions, keepGoing, limitMs } = searchAsked(args, program.faults);
+  const { interruptions, keepGoing, limitMs } = searchAsked(args, program.faults, program.databases);
   checkSearchable(program, only, isFenced);
   announce(program, args, io);
 

@@ -2,6 +2,7 @@
 import { allProgramFaults, type ProgramFault } from '../../../services/definition/index.ts';
 import { PROGRAM_ABILITIES, REAL_TIME_ABILITIES, SKIPPED_TIME_ABILITIES } from '../../../services/experiments/index.ts';
 import { faultsAskedBy } from '../../../services/faults/index.ts';
+import type { RealDatabase } from '../../../services/real-runner/index.ts';
 import { acceptOption, databaseOption, faultsAsked, pullRequestOptions, quickOption, untilMs } from '../../findings/search-options.ts';
 import { type Arguments, usageError } from '../../shell/arguments.ts';
 import { parseTime } from '../../shell/duration.ts';
@@ -98,13 +99,18 @@ function limitAsked(args: Arguments): number {
 }
 
 /** `defined`: the `faults` of the definition, if it names any. Throws LC_USAGE. */
-export function searchAsked(args: Arguments, defined: readonly ProgramFault[] | undefined): SearchAsked {
+export function searchAsked(
+  args: Arguments,
+  defined: readonly ProgramFault[] | undefined,
+  databases: readonly RealDatabase[] = [],
+): SearchAsked {
+  const abilities = databases.some(({ replica }) => replica !== undefined) ? [...ABILITIES, 'lag' as const] : ABILITIES;
   const faults = args.has('faults') ? faultsAsked(args.text('faults'), allProgramFaults) : defined;
   // `partition` enables stalls on real processes, but only `simulate` tests an actual partition.
-  const isSimulated = (kind: ProgramFault): boolean => kind === 'partition' || faultsAskedBy([kind], ABILITIES).length === 0;
+  const isSimulated = (kind: ProgramFault): boolean => kind === 'partition' || faultsAskedBy([kind], abilities).length === 0;
   const simulated = faults?.filter(isSimulated).join(', ') ?? '';
   return {
-    interruptions: faultsAskedBy(faults ?? allProgramFaults, ABILITIES),
+    interruptions: faultsAskedBy(faults ?? allProgramFaults, abilities),
     notTested: simulated === '' ? [] : [`faults that only \`simulate\` has: ${simulated}`],
     generalLimits: faults === undefined ? ['SQL and MongoDB timeouts, partitions, failovers and wrong clocks'] : [],
     keepGoing: args.has('keep-going') || (args.text('until') !== 'violation' && !args.has('no-keep-going')),

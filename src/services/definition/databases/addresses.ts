@@ -75,7 +75,9 @@ export function databaseVariables(names: readonly DatabaseName[], addresses: Dat
     const { url, replica, sentinels } = addressIn(addresses, name);
     const { urlVariable, replicas } = STORES[name];
     variables[urlVariable] = url;
-    if (hasRows(name) && names.filter(hasRows).every((other) => other === name)) variables.DATABASE_URL = url;
+    const isOnlySqlDatabase = hasRows(name) && names.filter(hasRows).every((other) => other === name);
+    if (isOnlySqlDatabase) variables.DATABASE_URL = url;
+    if (isOnlySqlDatabase && replica !== undefined) variables.DATABASE_REPLICA_URL = replica.url;
     if (replica !== undefined && replicas !== undefined) variables[replicas.urlVariable] = replica.url;
     if (sentinels === undefined) continue;
     variables.REDIS_SENTINELS = sentinels.map(({ host, port }) => `${host}:${port}`).join();

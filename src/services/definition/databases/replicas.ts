@@ -1,6 +1,6 @@
 /** Checks the `replicas` of a program. */
 import type { OptionFields } from '../../../base/core/index.ts';
-import { STORES } from '../../stores/index.ts';
+import { type ReplicaRunner, STORES } from '../../stores/index.ts';
 import { checkDefinitionFields, namedIn, refuseDefinition } from '../deployment.ts';
 import type { DatabaseName } from './kinds.ts';
 import type { ClusterLayout, ReplicaOptions } from './layout.ts';
@@ -12,10 +12,11 @@ const REPLICA_FIELDS: OptionFields<ReplicaOptions> = { count: 'refuse', synchron
 const numbered = (name: string, count: number): readonly string[] => Array.from({ length: count }, (_, i) => `${name}-${i + 1}`);
 
 /** Null: it has no replicas. */
-function checkedLayout(database: DatabaseName, given: unknown, source: string): ClusterLayout | null {
+function checkedLayout(database: DatabaseName, given: unknown, source: string, runner: ReplicaRunner): ClusterLayout | null {
   const path = `replicas.${database}`;
   const { replicas } = STORES[database];
-  if (replicas === undefined) return refuseDefinition(source, `\`${path}\` cannot be set: replicas of ${database} are not simulated`);
+  if (replicas === undefined || (runner === 'simulator' && !replicas.runners.includes(runner)))
+    return refuseDefinition(source, `\`${path}\` cannot be set: replicas of ${database} are not simulated`);
   const isObject = typeof given === 'object' && given !== null && !Array.isArray(given);
   const options = (isObject ? given : { count: given }) as { readonly [field: string]: unknown };
   checkDefinitionFields(source, path, options, REPLICA_FIELDS);
@@ -36,11 +37,16 @@ function checkedLayout(database: DatabaseName, given: unknown, source: string): 
 }
 
 /** Throws LC_USAGE. */
-export function checkedClusters(replicas: unknown, available: readonly DatabaseName[], source: string): readonly ClusterLayout[] {
+export function checkedClusters(
+  replicas: unknown,
+  available: readonly DatabaseName[],
+  source: string,
+  runner: ReplicaRunner,
+): readonly ClusterLayout[] {
   return namedIn(replicas, 'replicas', source).flatMap(([name, given]) => {
     if (given === undefined) return [];
     const database = available.find((each) => each === name);
     if (database === undefined) return refuseDefinition(source, `\`replicas\` has ${JSON.stringify(name)}, which \`databases\` lacks`);
-    return checkedLayout(database, given, source) ?? [];
+    return checkedLayout(database, given, source, runner) ?? [];
   });
 }

@@ -10,8 +10,8 @@ import {
   variablesOfEnv,
   withProjectTools,
 } from '../../definition/index.ts';
-import type { Place } from '../../real-runner/index.ts';
-import { clientVariables, replaceAddresses } from '../../server-addresses/index.ts';
+import type { Place, RealDatabase } from '../../real-runner/index.ts';
+import { clientVariables, findAddresses, replaceAddresses } from '../../server-addresses/index.ts';
 import type { DatabaseName } from '../../stores/index.ts';
 import { hasMainDatabase } from '../backends/clients.ts';
 
@@ -52,6 +52,7 @@ function lightconeVariables(place: Place, databases: readonly DatabaseName[], ke
 export interface EnvironmentSources {
   readonly cwd: string;
   readonly databases: readonly DatabaseName[];
+  readonly servers: readonly RealDatabase[];
   readonly inherited: Variables;
   /** What the process may load by itself. */
   readonly loaded: Variables;
@@ -61,7 +62,18 @@ export interface EnvironmentSources {
   readonly envs: readonly ServiceDefinition['env'][];
 }
 
-export function environmentAt(place: Place, { cwd, databases, inherited, loaded, envFiles, copied, envs }: EnvironmentSources): Variables {
+/** Returns the variables that hold the address of a replica, changed so that they lead to the temporary replica. */
+function replaceReplicaAddresses(variables: Variables, servers: readonly RealDatabase[], place: Place): Variables {
+  const changes = servers.flatMap(({ kind, replica }) => {
+    const target = place.databases[kind]?.replica;
+    if (target === undefined) return [];
+    return findAddresses(variables).map(({ variable, replace }) => (replica?.variables.includes(variable) ? replace(target) : {}));
+  });
+  return Object.assign({}, ...changes);
+}
+
+export function environmentAt(place: Place, sources: EnvironmentSources): Variables {
+  const { cwd, databases, servers, inherited, loaded, envFiles, copied, envs } = sources;
   const defined = envs.map((env) => variablesOfEnv(env, place.self, place.all, place.databases as DatabaseAddresses));
   const own = lightconeVariables(place, databases, copied !== undefined);
   // The command of `--run` may need the tools of this terminal.
@@ -81,5 +93,6 @@ export function environmentAt(place: Place, { cwd, databases, inherited, loaded,
         { ...place.databases, mail: place.mail },
         place.all.map(({ port }) => port),
       );
-  return { ...variables, ...replaced, PATH: withProjectTools(variables.PATH, cwd) };
+  const toReplicas = replaceReplicaAddresses({ ...loaded, ...variables }, servers, place);
+  return { ...variables, ...replaced, ...toReplicas, PATH: withProjectTools(variables.PATH, cwd) };
 }

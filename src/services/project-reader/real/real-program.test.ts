@@ -74,7 +74,7 @@ describe('the services of a real program', () => {
       check() {},
       upgradeFrom: 'main',
     });
-    expect(notTested.map((line) => line.split('`')[1])).toEqual(['check', 'replicas', 'upgradeFrom']);
+    expect(notTested.map((line) => line.split('`')[1])).toEqual(['check', 'upgradeFrom', 'replicas']);
   });
 
   it.each<[object, RealProgramOptions, string]>([

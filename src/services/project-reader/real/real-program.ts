@@ -35,7 +35,7 @@ import { environmentAt, inheritedVariables } from './environment.ts';
 import { findIssuers } from './issuers.ts';
 import { nodeCommand } from './node-command.ts';
 import { describeUnguarded, describeUnreplaced, mongodbLogin, readOwnSettings, routesTo } from './own-settings.ts';
-import { describeReplicas } from './replica-addresses.ts';
+import { MAYBE_REPLICA, planReplica } from './replica-addresses.ts';
 import { serverUrlsOf } from './server-urls.ts';
 import { findOwnSqliteFiles, findSqliteFiles } from './sqlite-files.ts';
 import { usualPortOfService } from './usual-port.ts';
@@ -131,10 +131,9 @@ function setupOf(
   });
 }
 
-function simulatedOnly({ replicas, engine, check, upgrade }: CheckedOperations): readonly string[] {
+function simulatedOnly({ engine, check, upgrade }: CheckedOperations): readonly string[] {
   const parts = [
     [check, '`check`, which was not run'],
-    [replicas, '`replicas`: lag and fail-over'],
     [upgrade.from, '`upgradeFrom`: the rollout'],
     [engine, '`engine`: the databases were real servers'],
   ] as const;
@@ -157,6 +156,13 @@ const staticVariablesOf = (program: CheckedOperations, { env, start }: Service):
   ];
   return Object.fromEntries(sources.flatMap(Object.entries).map(([name, value]) => [name, String(value)]));
 };
+
+/** The variables with replica-like names, if `env` is a function. With `replicas`, that function chooses the servers itself. */
+function computedReplicaVariables(program: CheckedOperations, services: readonly Service[]): Variables {
+  if (program.replicas !== undefined || ![program, ...services].some(({ env }) => typeof env === 'function')) return {};
+  const all = Object.entries(givenVariablesOf(program, 'processes'));
+  return Object.fromEntries(all.flatMap(([name, value]) => (MAYBE_REPLICA.test(name) && value ? [[name, String(value)]] : [])));
+}
 
 /** Adds `rabbitmq` to `databases` if a variable of the definition has a RabbitMQ address, and RabbitMQ is installed. */
 function withNamedBroker(program: CheckedOperations, given: OperationsDefinition): CheckedOperations {
@@ -286,10 +292,19 @@ export function realProgramOf(definition: unknown, source: string, base: URL, op
   const variables: Variables = Object.assign({}, inherited, ...defined);
   const addresses = [...defined.flatMap(findAddresses), ...settings.addresses];
   const sqliteFiles = isFenced && hasMainDatabase(databases) ? [] : findSqliteFiles(folders, { ...loaded, ...variables });
-  const replicas = program.replicas === undefined ? describeReplicas({ ...loaded, ...variables }, settings, databases) : [];
   const reserved = [...RESERVED_PORTS, ...[...checkedHosts, ...services].flatMap(({ port }) => port ?? [])];
 
-  const sources = { databases, inherited, loaded, copied: copy?.variables };
+  const primaries = databasesOf(program, addresses, { ...loaded, ...variables }, reserved, serverUrlsOf(databaseUrls, databases, source));
+  const replicaSources = {
+    ...program,
+    ...settings,
+    variables: { ...loaded, ...variables, ...computedReplicaVariables(program, services) },
+    isFenced,
+  };
+  const replicas = primaries.map((database) => planReplica(database, replicaSources));
+  const servers = primaries.map((database, i) => ({ ...database, replica: replicas[i]?.routes }));
+
+  const sources = { databases, servers, inherited, loaded, copied: copy?.variables };
   const launchOf: LaunchOf = ({ start, env: own }, command, env) => ({
     command,
     environment: (place) =>
@@ -302,7 +317,6 @@ export function realProgramOf(definition: unknown, source: string, base: URL, op
   };
   const clientOf = (line: string, cwd: string): Launch => launchOf(services[0] as Service, shellCommand(line, cwd));
   const usualPort = usualPortOfService(realServiceOf(services[0] as Service).command, { ...loaded, ...variables });
-  const servers = databasesOf(program, addresses, { ...loaded, ...variables }, reserved, serverUrlsOf(databaseUrls, databases, source));
   const { tests, path = '' } = program.recording ?? {};
   return {
     ...clientsAndStubsOf(program, addresses),
@@ -311,7 +325,7 @@ export function realProgramOf(definition: unknown, source: string, base: URL, op
     setup: [...loadStepsOf(servers, copy), ...setupOf(program, services[0] as Service, launchOf, source)],
     sqliteFiles,
     faults: given.faults,
-    notTested: [...simulatedOnly(program), ...instances.notTested, ...replicas],
+    notTested: [...simulatedOnly(program), ...instances.notTested, ...replicas.flatMap(({ notTested }) => notTested)],
     forSqlite: shrinks ? () => realProgramOf(definition, source, base, { ...options, usesSqlite: true }) : undefined,
     scalableWorkers: scalable.map(({ name }) => name),
     unreplaced: isFenced

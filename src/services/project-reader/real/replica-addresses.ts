@@ -1,25 +1,111 @@
-/** Finds the settings that mean a replica. Real processes have one server of each kind, so those addresses lead to the primary. */
+/**
+ * Finds the settings that mean a read replica, and decides which lead to a real replica. A wrong guess would make the service's writes
+ * fail, so a doubtful address stays on the primary, and is listed as not tested.
+ */
 import { relative } from 'node:path';
-import type { Variables } from '../../definition/index.ts';
-import { findAddresses, resolveKind } from '../../server-addresses/index.ts';
-import type { DatabaseName } from '../../stores/index.ts';
+import { type CheckedOperations, readerEndpointOf, type Variables } from '../../definition/index.ts';
+import type { RealDatabase, ReplicaRoutes } from '../../real-runner/index.ts';
+import { type Address, findAddresses, resolveKind } from '../../server-addresses/index.ts';
+import { type DatabaseName, STORES, usualPortOf } from '../../stores/index.ts';
 import type { OwnSettings } from './own-settings.ts';
 
-const REPLICA = /replica(?!_?set)|slave|standby|secondary|follower|(?<![a-z])(ro|read(er|only)?)(?![a-z])/i;
+export const MAYBE_REPLICA = /replica(?!_?set)|slave|standby|secondary|follower|(?<![a-z])(ro|read(er|only)?)(?![a-z])/i;
+const REPLICA = /replica(?!_?set|t)|slave|standby/i;
+/** These words may also be part of an application's name, or name a role with fewer rights. */
+const READER = /(?<![a-z])(ro|read(er|only)?|follower)(?![a-z])/i;
+const READER_OF_MAIN_DATABASE = /^(DATABASE|DB|POSTGRES|PG|MYSQL)_(RO|READ(ER|_?ONLY)?)_(URL|URI|DSN|HOST)$/;
+const WRITTEN = /write|(?<![a-z])rw(?![a-z])|read.?(model|store|side)/i;
 const OTHER_STAGE = /test|shadow|direct|pool|prod|staging/i;
 const LAGS = /readPreference=(secondary|nearest)/i;
 
-/** One line for each database with such a setting. Whatever its name, a second host of a SQL server may be a replica too. */
-export function describeReplicas(variables: Variables, { literals }: OwnSettings, databases: readonly DatabaseName[]): readonly string[] {
-  return databases.flatMap((kind) => {
-    const inVariables = findAddresses(variables).filter((address) => resolveKind(address, databases) === kind);
-    const inFiles = literals.filter((address) => resolveKind(address, databases) === kind && REPLICA.test(address.host ?? ''));
-    const named = inVariables.filter(({ variable, host }) => REPLICA.test(`${variable} ${host}`) || LAGS.test(variables[variable] ?? ''));
-    const used = inVariables.filter(({ variable }) => !OTHER_STAGE.test(variable));
-    const hosts = new Set(used.map(({ host = 'localhost' }) => (['localhost', '127.0.0.1', '::1'].includes(host) ? '' : host)));
-    const hasSecondHost = named.length === 0 && hosts.size > 1 && (kind === 'postgres' || kind === 'mysql');
-    const places = [...(hasSecondHost ? used : named).map(({ variable }) => variable), ...inFiles.map(({ path }) => relative('.', path))];
-    if (places.length === 0) return [];
-    return `reads from a replica that lags, because the addresses in ${places.join(' and ')} led to the primary of ${kind}; for a service of Node.js, set \`replicas\` and use \`lightcone simulate\``;
+interface Setting extends Address {
+  /** The name of its variable, or its keys in a file. */
+  readonly name: string;
+  /** The variable or the file, for the report. */
+  readonly place: string;
+  /** Undefined in a file. */
+  readonly value?: string | undefined;
+  readonly missingPort?: string | undefined;
+}
+
+export interface ReplicaPlan {
+  /** Undefined if the database gets no replica. */
+  readonly routes: ReplicaRoutes | undefined;
+  readonly notTested: readonly string[];
+}
+
+export interface ReplicaSources extends Pick<CheckedOperations, 'databases' | 'replicas' | 'clusters'>, Pick<OwnSettings, 'literals'> {
+  readonly variables: Variables;
+  readonly isFenced: boolean;
+}
+
+const hostOf = ({ host = 'localhost' }: Address): string => (['localhost', '127.0.0.1', '::1'].includes(host) ? '' : host.toLowerCase());
+const partsOfUrl = ({ value = '' }: Setting): { readonly user?: string; readonly database?: string } =>
+  /\/\/((?<user>[^:@/]*)[^/]*@)?[^/]*\/(?<database>[^?;]+)/.exec(value)?.groups ?? {};
+
+function settingsOf(kind: DatabaseName, { variables, literals, databases }: ReplicaSources): readonly Setting[] {
+  return [
+    ...findAddresses(variables).map((each) => ({ ...each, name: each.variable, place: each.variable, value: variables[each.variable] })),
+    ...literals.map((each) => ({ ...each, name: each.keys, place: relative('.', each.path) })),
+  ].filter((setting) => resolveKind(setting, databases) === kind);
+}
+
+/** `primaries` are the settings in use that have no replica-like name. */
+function isReplica(setting: Setting, primaries: readonly Setting[]): boolean {
+  const { name, host = '', port } = setting;
+  if (OTHER_STAGE.test(name) || WRITTEN.test(name)) return false;
+  if (REPLICA.test(name) || (primaries.length === 0 && READER_OF_MAIN_DATABASE.test(name))) return true;
+  const { user, database } = partsOfUrl(setting);
+  return primaries.some((primary) => {
+    const other = partsOfUrl(primary);
+    const isOtherDatabase = database !== undefined && other.database !== undefined && database !== other.database;
+    const isOtherRole = hostOf(primary) === hostOf(setting) && primary.port === port && user !== other.user;
+    return !isOtherDatabase && (REPLICA.test(host) || (READER.test(`${name} ${host}`) && !isOtherRole));
   });
+}
+
+/** Lightcone replaces the address in a variable. An address in a file needs the fence, and a host or a port of its own. */
+function routesOf(kind: DatabaseName, replicas: readonly Setting[], others: readonly Setting[], isFenced: boolean) {
+  const inFiles = isFenced ? replicas.filter(({ value }) => value === undefined) : [];
+  const byHost = inFiles.filter((each) => hostOf(each) !== '' && others.every((other) => hostOf(other) !== hostOf(each)));
+  const byPort = inFiles.filter(({ port = usualPortOf(kind) }) => port !== usualPortOf(kind) && others.every((each) => each.port !== port));
+  const byVariable = replicas.filter(({ value, missingPort }) => value !== undefined && (isFenced || missingPort === undefined));
+  const routes = {
+    variables: byVariable.map(({ name }) => name),
+    hosts: byHost.map(hostOf),
+    ports: byPort.flatMap(({ port }) => port ?? []),
+  };
+  return { routes, routed: [...byHost, ...byPort, ...byVariable] };
+}
+
+export function planReplica({ kind, serverUrl }: Pick<RealDatabase, 'kind' | 'serverUrl'>, sources: ReplicaSources): ReplicaPlan {
+  const cluster = sources.clusters?.find(({ database }) => database === kind);
+  if (cluster === undefined && sources.replicas?.[kind] !== undefined) return { routes: undefined, notTested: [] };
+  const isSupported = STORES[kind].replicas?.runners.includes('processes') === true;
+  const canStart = isSupported && serverUrl === undefined;
+  const settings = settingsOf(kind, sources);
+  const named = settings.filter(({ name, host, value = '' }) => MAYBE_REPLICA.test(`${name} ${host}`) || LAGS.test(value));
+  const primaries = settings.filter((each) => !named.includes(each) && !OTHER_STAGE.test(each.name));
+  const replicas = canStart ? named.filter((each) => isReplica(each, primaries)) : [];
+  const others = settings.filter((each) => !replicas.includes(each));
+  const { routes, routed } = routesOf(kind, replicas, others, sources.isFenced);
+  const reason = isSupported ? '' : '; for a service of Node.js, set `replicas` and use `lightcone simulate`';
+  if (cluster !== undefined && !canStart) {
+    const limit = isSupported ? 'the server of --database gets no replica' : 'only `simulate` has replicas of that database';
+    return { routes: undefined, notTested: [`\`replicas\` of ${kind}: lag and fail-over (${limit})`] };
+  }
+  // Whatever its name, a second host of a SQL server may be a replica too.
+  const inVariables = primaries.filter(({ value }) => value !== undefined);
+  const hasSecondHost = isSupported && cluster === undefined && named.length === 0 && new Set(inVariables.map(hostOf)).size > 1;
+  const unrouted = hasSecondHost ? inVariables : named.filter((each) => !routed.includes(each));
+  const places = [...new Set(unrouted.map(({ place }) => place))].join(' and ');
+  const advice = canStart ? `; set \`replicas: { ${kind}: 1 }\`, and give the service \`databases.${kind}.replica\` in \`env\`` : reason;
+  const notTested =
+    places === '' ? [] : [`reads from a replica that lags, because the addresses in ${places} led to the primary of ${kind}${advice}`];
+  if (cluster === undefined) return { routes: routed.length > 0 ? { ...routes, count: 1 } : undefined, notTested };
+  const [, ...members] = cluster.members;
+  return {
+    routes: { ...routes, hosts: [...routes.hosts, readerEndpointOf(kind), ...members], count: members.length },
+    notTested: [`\`replicas\` of ${kind}: fail-over (real processes get one replica, which only lags)`, ...notTested],
+  };
 }

@@ -58,7 +58,7 @@ export class Fence {
   }
 
   async build(): Promise<void> {
-    const { tools, hostname, firstPid, certificate, unknownNames } = this.#layout;
+    const { tools, hostname, firstPid, certificate, unknownNames, replicaNames } = this.#layout;
     execFileSync(tools.ip, ['-batch', '-'], { input: NETWORK, stdio: 'pipe' });
     noteRefusals(tools.nft);
     const resolverFile = realPathOf('/etc/resolv.conf');
@@ -73,7 +73,7 @@ export class Fence {
     attempt(() => execFileSync('hostname', [hostname], { stdio: 'ignore' }));
     attempt(() => writeFileSync('/proc/sys/kernel/ns_last_pid', String(firstPid)));
     const dns = createSocket('udp4', (query, { port, address }) => {
-      const answer = answerQuery(query, (name) => !unknownNames.includes(name));
+      const answer = answerQuery(query, (name) => !unknownNames.includes(name), replicaNames);
       if (answer !== null) dns.send(answer, port, address, () => undefined);
     });
     await once(dns.bind(53, '127.0.0.1'), 'listening');

@@ -1,7 +1,9 @@
-/** The name server within the fence (RFC 1035). Every name has the same address, at which the instance finds Lightcone's listeners. */
+/** The name server within the fence (RFC 1035). Every name leads to Lightcone's listeners. */
 
 /** It is in no private range, because services refuse to send webhooks there. No packet to it leaves the fence. */
 export const ADDRESS_OF_ALL_NAMES = '100.128.0.1';
+/** The names of read replicas have this address instead, by which the listeners recognise their connections. */
+export const ADDRESS_OF_REPLICAS = '100.128.0.2';
 
 const HEADER_BYTES = 12;
 const TYPES = { address: 1, mailServer: 15 } as const;
@@ -12,7 +14,7 @@ const NAME_IN_QUESTION = [0xc0, HEADER_BYTES];
 const CLASS_AND_LIFETIME = [0, 1, 0, 0, 0, 60];
 
 /** Null for bytes that are no query. */
-export function answerQuery(query: Buffer, isKnown: (name: string) => boolean): Buffer | null {
+export function answerQuery(query: Buffer, isKnown: (name: string) => boolean, replicaNames: readonly string[] = []): Buffer | null {
   const labels: string[] = [];
   let at = HEADER_BYTES;
   for (let length = query[at] ?? 0; length > 0; length = query[at] ?? 0) {
@@ -22,9 +24,10 @@ export function answerQuery(query: Buffer, isKnown: (name: string) => boolean): 
   const end = at + 5;
   if (end > query.length) return null;
   const type = query.readUInt16BE(at + 1);
-  const exists = isKnown(labels.join('.').toLowerCase());
+  const name = labels.join('.').toLowerCase();
+  const [exists, address] = [isKnown(name), replicaNames.includes(name) ? ADDRESS_OF_REPLICAS : ADDRESS_OF_ALL_NAMES];
   // Validators of mail addresses ask for the mail server of a domain.
-  const records = { [TYPES.address]: ADDRESS_OF_ALL_NAMES.split('.').map(Number), [TYPES.mailServer]: [0, 10, ...NAME_IN_QUESTION] };
+  const records = { [TYPES.address]: address.split('.').map(Number), [TYPES.mailServer]: [0, 10, ...NAME_IN_QUESTION] };
   const data = exists ? records[type as keyof typeof records] : undefined;
   const header = Buffer.alloc(HEADER_BYTES);
   query.copy(header, 0, 0, 2);

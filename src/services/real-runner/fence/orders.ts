@@ -17,6 +17,8 @@ export interface FenceLayout {
   readonly keptFolders: readonly string[];
   /** Host names that get no address. */
   readonly unknownNames: readonly string[];
+  /** The host names of read replicas. */
+  readonly replicaNames?: readonly string[];
 }
 
 /** A Unix socket at `path` leads to the socket `target`, or nowhere. */

@@ -104,6 +104,7 @@ export class DatabaseProxy {
       if (pending?.request) pending.origin = this.#link.instance.sources.of(written, this.#latestExchange, this.#link.clientPort);
       this.#upstream = this.#upstream.then(async () => {
         if (pending?.request) pending.asked = await this.#tap.ask(this.#link, pending.request);
+        if (this.#link.awaitReplica !== undefined) await this.#link.awaitReplica(pending?.request?.statement);
         if (pending?.asked?.failure !== undefined) await this.#fail(pending, messages).catch(() => this.#close());
         else if (!pending?.request || !this.#tap.control.delaysCommit(this.#link.instance.service, pending.request))
           this.#streams.server.write(bytes);

@@ -70,6 +70,8 @@ export interface Link {
   /** Its peer is expected to say something. */
   isAwaiting: boolean;
   isDelayed?: boolean;
+  /** Present if it leads to a read replica. Resolves when a message may go there. */
+  awaitReplica?: (statement: string | undefined) => Promise<void>;
   /** Its steps belong to no request, as when a broker delivers a message. */
   readonly isBackground?: boolean;
   /** The real time of its latest request. */
@@ -407,6 +409,7 @@ export class Tap {
   ): ServiceStep {
     const [{ instance }, isBackground] = [link, owner === null];
     const step = this.control.record({ service: instance.service, node: instance.id, isBackground, ...owner }, content);
+    if (link.awaitReplica !== undefined) Object.assign(step, { isOnReplica: true });
     this.routine.note(instance.service, step, opensWork, link.askedActivity);
     if (event === null && isBackground && opensWork && this.routine.hasFoundJob(instance.service, step)) this.jobs.notePoll(step);
     const isIdleWork = this.routine.hasStep(step) || (this.isStarting && !this.jobs.hasRunOn(step.node));

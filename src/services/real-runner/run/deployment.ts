@@ -7,6 +7,7 @@ import { basename, dirname, join } from 'node:path';
 import { LightconeError } from '../../../base/core/index.ts';
 import { attempt } from '../../../base/node/attempt.ts';
 import { loopbackPorts } from '../../../clusters/nemesis/index.ts';
+import { type DatabaseAddress, readerEndpointOf } from '../../definition/index.ts';
 import type { Crash } from '../../experiments/index.ts';
 import { type DatabaseName, type DatabaseServer, type SavedServer, STORES } from '../../stores/index.ts';
 import { LOOPBACK } from '../fence/machine.ts';
@@ -28,6 +29,7 @@ import { addressOf, choosePort, instancesAt, servicePortsOf } from './addresses.
 import { type TrustFiles, withOutsideCalls, writeTrustFiles } from './environment.ts';
 import { FileStates } from './file-states.ts';
 import { Instance } from './instance.ts';
+import { Replication } from './replication.ts';
 import { ResourceWatch } from './resource-watch.ts';
 import type { Destination } from './user-code.ts';
 import { admit, portOfOrigin, portsOf, Wiring, type WiringParts } from './wiring.ts';
@@ -66,6 +68,8 @@ export class Deployment {
   readonly sqlite: SqliteDatabases;
   readonly fileStates = new FileStates(this);
   readonly servers = new Map<DatabaseName, DatabaseServer>();
+  /** Null unless a database has a read replica. */
+  replication: Replication | null = null;
   /** The crashes that no outcome has yet. */
   readonly crashes: Crash[] = [];
   /** The databases to which a process has logged in. */
@@ -170,6 +174,8 @@ export class Deployment {
     const results = await Promise.allSettled([serverLayer, ...opening, this.#openInstances(folder)]);
     const failure = results.find(({ status }) => status === 'rejected');
     if (failure?.status === 'rejected') throw failure.reason;
+    const replicas = [...this.servers.values()].flatMap(({ replica }) => replica ?? []);
+    if (replicas.length > 0) this.replication = new Replication(replicas, this.#parts.fail);
     for (const { kind } of program.databases) await this.#listenForTest(kind);
     if (isFenced) {
       const shared = serverSocketsBelow(program.services.map(({ command }) => command.cwd));
@@ -270,6 +276,7 @@ export class Deployment {
         const running = targets.filter(({ isUp }) => isUp);
         return running[caller.id % running.length] ?? targets[0];
       },
+      activeReplication: () => (this.isSettingUp ? null : this.replication),
       onLogin: (kind) => {
         this.usedDatabases.add(kind);
         if (this.isSettingUp) this.databasesOfSetup.add(kind);
@@ -302,11 +309,18 @@ export class Deployment {
     return this.#covering;
   }
 
-  #addressesAt(endpointOf: (kind: DatabaseName) => Endpoint): DatabaseAddresses {
-    const entries = this.#parts.program.databases.map(({ kind, names }) => {
-      const [endpoint, server] = [endpointOf(kind), this.servers.get(kind) as DatabaseServer];
-      const urls = Object.fromEntries(names.map((name) => [name, server.urlAt(endpoint, name)]));
-      return [kind, { name: kind, ...endpoint, url: server.urlAt(endpoint), ...(names.length > 0 && { urls }) }];
+  #addressesAt(endpointOf: (kind: DatabaseName) => Endpoint, replicaEndpointOf = endpointOf): DatabaseAddresses {
+    const entries = this.#parts.program.databases.map(({ kind, names, replica }) => {
+      const server = this.servers.get(kind) as DatabaseServer;
+      const addressAt = (endpoint: Endpoint, name: string): DatabaseAddress => {
+        const urls = Object.fromEntries(names.map((database) => [database, server.urlAt(endpoint, database)]));
+        return { name, ...endpoint, url: server.urlAt(endpoint), ...(names.length > 0 && { urls }) };
+      };
+      const primary = addressAt(endpointOf(kind), kind);
+      if (replica === undefined) return [kind, primary];
+      const endpoints = [endpointOf(kind), ...Array.from({ length: replica.count }, () => replicaEndpointOf(kind))];
+      const nodes = endpoints.map((endpoint, i) => addressAt(endpoint, `${kind}-${i + 1}`));
+      return [kind, { ...primary, replica: addressAt(replicaEndpointOf(kind), readerEndpointOf(kind)), nodes }];
     });
     return Object.fromEntries(entries) as DatabaseAddresses;
   }
@@ -327,11 +341,14 @@ export class Deployment {
   }
 
   environmentOf(launch: Launch, instance: Instance): Variables {
-    const { databases, mail, proxy } = this.#wirings.get(instance) as Wiring;
+    const { databases, replicas, mail, proxy } = this.#wirings.get(instance) as Wiring;
     const place = {
       self: { ...addressOf(instance), port: instance.options.port },
       all: this.instances.map(addressOf),
-      databases: this.#addressesAt((kind) => databases.get(kind) as Endpoint),
+      databases: this.#addressesAt(
+        (kind) => databases.get(kind) as Endpoint,
+        (kind) => replicas.get(kind) as Endpoint,
+      ),
       mail,
       isFenced: this.#parts.isFenced,
     };
@@ -371,6 +388,7 @@ export class Deployment {
   /** Ends the instances, and puts files and databases back: to the saved result of `setup`, or else to the state before it. */
   async reset(): Promise<void> {
     await Promise.all(this.instances.map((instance) => instance.stop()));
+    this.replication?.release();
     this.tap.control.release();
     this.tap.resume();
     this.crashes.length = 0;
@@ -382,6 +400,7 @@ export class Deployment {
   async close(): Promise<void> {
     clearInterval(this.#watch);
     await this.#covering;
+    this.replication?.release();
     this.tap.control.release();
     this.tap.resume();
     for (const server of this.#ownListeners.values()) server.close();

@@ -35,6 +35,8 @@ const TWIN_SHIFT_MS = 1000;
 /** A login that expires sooner is renewed before an experiment. */
 const LOGIN_MARGIN_MS = 10_000;
 
+/** Below the time for which services usually keep a client on the primary after a write. */
+const LAG_MS = 500;
 const LINGER_MS = 200;
 const LONGEST_SILENT_START_MS = 3000;
 
@@ -114,6 +116,7 @@ export class RealRunner implements Runner {
     this.instanceNames = deployment.instances.map(({ name }) => name);
     this.frontCount = deployment.fronts.length;
     this.hasSeveralInstances = new Set(deployment.instances.map(({ service }) => service)).size < deployment.instances.length;
+    if (deployment.replication) this.#programAbilities.push('lag');
     if (!program.runsTests) this.#programAbilities.push('replay');
     if (!program.runsTests && this.frontCount > 1 && deployment.fronts[0]?.backgroundWrites.size) this.#programAbilities.push('start');
     const { observations } = this;
@@ -127,7 +130,7 @@ export class RealRunner implements Runner {
       longestHoldMs: 3000,
       stallMs: 8000,
       longestStallMs: LONGEST_STALL_MS,
-      lagMs: 0,
+      lagMs: LAG_MS,
       get longWaitMs() {
         const { routine } = deployment.tap;
         return Math.max(

@@ -74,6 +74,8 @@ export class RealStage implements Stage {
   #hasNeededPollers = false;
   #hasBegunGroup = false;
   #stall: Outcome['stall'];
+  /** 0 unless `delayReplication` holds the replicas. */
+  #lagMs = 0;
 
   constructor(session: Session, experiment: Experiment, timing: Timing, observations: Observations) {
     this.#session = session;
@@ -130,6 +132,7 @@ export class RealStage implements Stage {
   /** A wait for background work ends when the workers have no job left, if a whole wait has shown that nothing comes after that. */
   async sleep(wantedMs: number, isOver?: () => boolean): Promise<void> {
     const [{ waiting }, { drains, lateWrites }] = [this.#session, this.#observations];
+    if (this.#lagMs > 0) return this.#sleepUnderLag(wantedMs, isOver);
     const { schedule, settleMs, prefix, calls, isTwin } = this.#experiment;
     const { longWaitMs, quietMs } = this.timing;
     // A serial run has to meet the same timeouts of the service as the overlap did.
@@ -200,6 +203,7 @@ export class RealStage implements Stage {
   }
 
   async until(condition: () => boolean, limitMs?: number): Promise<boolean> {
+    if (this.#lagMs > 0 && limitMs === undefined && !(await this.#untilOrStarved(condition, this.#lagMs))) this.#endLag();
     if (await this.#untilOrStarved(condition, limitMs)) return true;
     const [held, waiting] = this.#experiment.calls.map(({ id }) => this.#callers.get(id));
     if (this.#experiment.schedule.kind === 'overlap' && this.control.heldCount > 0 && held !== undefined && waiting?.answer === null)
@@ -228,8 +232,23 @@ export class RealStage implements Stage {
     this.#session.waiting.changed();
   }
 
-  delayReplication(): void {
-    throw new Error('real processes have no replicas');
+  /** The lag ends when the services have been waiting for `ms`, or with the next `sleep`. Time in which they compute does not count. */
+  async delayReplication(ms: number): Promise<void> {
+    await this.#session.deployment.replication?.hold();
+    this.#lagMs = ms;
+  }
+
+  /** A job may wait for the replica, so the services cannot be expected to come to rest before the lag ends. */
+  async #sleepUnderLag(ms: number, isOver = (): boolean => false): Promise<void> {
+    const [{ waiting }, lagMs] = [this.#session, Math.min(ms, this.#lagMs)];
+    await waiting.until(isOver, lagMs, true);
+    this.#endLag();
+    await waiting.sleep(ms - lagMs, isOver);
+  }
+
+  #endLag(): void {
+    this.#lagMs = 0;
+    this.#session.deployment.replication?.release();
   }
 
   async recover(): Promise<void> {
@@ -283,7 +302,7 @@ export class RealStage implements Stage {
     this.#tap.pollLocks.isEnabled =
       (schedule.kind === 'serial' && schedule.hold === undefined) || ['late-job', 'replay'].includes(schedule.kind);
     this.#session.outside.beginExperiment(this.state, isTwin ? 2 : 1);
-    const whole = await runPhases(this, this.#experiment, faultOf(this.#experiment)?.run);
+    const whole = await runPhases(this, this.#experiment, faultOf(this.#experiment)?.run).finally(() => this.#endLag());
     const observed = this.jobs.withoutQueues(whole, this.#experiment, this.#stall !== undefined);
     const outcome: Outcome = {
       ...observed,

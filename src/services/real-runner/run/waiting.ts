@@ -118,6 +118,8 @@ export class Waiting {
     const [links, { activity }] = [tap.awaitingLinks, tap.routine];
     const peers = new Set(links.map(({ peer }) => peer as DatabaseName));
     const counts = await Promise.all([...peers].map((peer) => servers.get(peer)?.countLockWaits() ?? 0));
+    const replicas = new Set(links.flatMap(({ peer, awaitReplica }) => (awaitReplica && servers.get(peer as DatabaseName)?.replica) ?? []));
+    for (const replica of replicas) counts.push(await replica.countWaits());
     const running = [...sqlite.proxies].flatMap((proxy) => (proxy.isRunning ? { proxy, count: proxy.messageCount } : []));
     if (running.length > 0 && !this.isComputing) {
       // A thread also sleeps once it has reported the end of its statement, so its messages have to be read first.
@@ -131,12 +133,12 @@ export class Waiting {
 
   /** Resolves with false if the time is up first. While a step is held, a request that waits for a lock ends the wait early. */
   async until(condition: () => boolean, limitMs = Number.POSITIVE_INFINITY, skipsAtOnce = false): Promise<boolean> {
-    const { tap } = this.#deployment;
+    const { tap, replication } = this.#deployment;
     const endMs = performance.now() + limitMs + LONGEST_DELAY_MS;
     const isEndless = limitMs === Number.POSITIVE_INFINITY;
     for (let idleMs = 0, silentMs = 0, lockedTicks = 0; !condition(); ) {
       if (idleMs >= limitMs || performance.now() > endMs) return false;
-      const { activity } = tap.routine;
+      const [{ activity }, pollCount] = [tap.routine, replication?.pollCount];
       // With no request in flight, an unlimited wait is waiting for the operation's own code, which runs in real time.
       const maySkip = this.#maySkip && (!isEndless || this.#deployment.instances.some(({ serving }) => serving.size > 0));
       const passedMs =
@@ -147,7 +149,10 @@ export class Waiting {
       const isActive = hasProgress || this.isComputing;
       // Once time is being skipped, CPU use by polls and timers does not reset `silentMs`.
       silentMs = hasProgress || (isActive && silentMs < SILENCE_BEFORE_SKIP_MS) ? 0 : silentMs + passedMs;
-      if (isActive || isEndless) continue;
+      // A request that polls a lagging replica is waiting, however busy it looks.
+      const isPolling = replication?.pollCount !== pollCount;
+      if (isPolling) idleMs += passedMs;
+      if (isActive || isEndless || isPolling) continue;
       const isLocked = tap.awaitingLinks.length > 0 && (await this.#waitsForLocks());
       if (isLocked || tap.awaitingLinks.length === 0) idleMs += passedMs;
       // A poller may wait for a lock too, and a request may for a moment wait for one of a poller.

@@ -3,6 +3,7 @@ import { mkdirSync } from 'node:fs';
 import type { Socket } from 'node:net';
 import { join } from 'node:path';
 import { type Admission, type DatabaseName, type DatabaseServer, type LoginWatch, SQLITE_PORT, STORES } from '../../stores/index.ts';
+import { ADDRESS_OF_REPLICAS } from '../fence/dns.ts';
 import type { SocketRoute } from '../fence/orders.ts';
 import { createBrokerGate } from '../network/broker-gate.ts';
 import { DatabaseProxy, passThrough } from '../network/database-proxy.ts';
@@ -13,6 +14,7 @@ import type { Endpoint, RealDatabase, RealProgram } from '../program.ts';
 import type { SqliteDatabases } from '../sqlite/sqlite-databases.ts';
 import { SqliteProxy } from '../sqlite/sqlite-proxy.ts';
 import type { Instance } from './instance.ts';
+import type { Replication } from './replication.ts';
 
 const WEB_PORTS = [80, 443];
 const PLAIN_MAIL_PORT = 2525;
@@ -25,6 +27,8 @@ export interface WiringParts extends GatewayParts {
   /** Where the other services are called, by their host names. */
   readonly servicePorts: ReadonlyMap<string, number>;
   serverOf(kind: DatabaseName): DatabaseServer;
+  /** Null without a replica, and during `setup`, which may write to any address of a database. */
+  activeReplication(): Replication | null;
   /** Told of each login. Returns whether the statements of that connection are steps. */
   onLogin(kind: DatabaseName): boolean;
 }
@@ -38,16 +42,19 @@ export function admit(
   kind: DatabaseName,
   socket: Socket,
   port = socket.localPort,
-  watch?: LoginWatch,
+  { watch, isForReplica = false }: { readonly watch?: LoginWatch | undefined; readonly isForReplica?: boolean } = {},
 ): Promise<Admission | null> {
   const endpoint = port === undefined ? null : { host: localHostOf(socket), port };
   socket.setNoDelay(true).on('error', () => undefined);
-  return parts.serverOf(kind).admit(socket, { endpoint, watch, secureContextFor: (host) => parts.authority.contextFor(host) });
+  return parts
+    .serverOf(kind)
+    .admit(socket, { endpoint, watch, isForReplica, secureContextFor: (host) => parts.authority.contextFor(host) });
 }
 
 export class Wiring {
   /** Where the instance finds them. */
   readonly databases = new Map<DatabaseName, Endpoint>();
+  readonly replicas = new Map<DatabaseName, Endpoint>();
   mail: Endpoint = { host: '', port: 0 };
   /** Without the fence, outside calls have to go through this proxy. */
   proxy: Endpoint | null = null;
@@ -63,11 +70,22 @@ export class Wiring {
     this.#socketFolder = join(instance.options.folder, 'fence');
   }
 
+  #hasReplicaAddress(kind: DatabaseName, socket: Socket): boolean {
+    const routes = this.#parts.program.databases.find((each) => each.kind === kind)?.replica;
+    if (routes === undefined) return false;
+    if (!this.#instance.options.isFenced) return socket.localPort === this.replicas.get(kind)?.port;
+    return [ADDRESS_OF_REPLICAS, ...routes.hosts].includes(localHostOf(socket)) || routes.ports.includes(socket.localPort ?? 0);
+  }
+
   async #acceptDatabase(kind: DatabaseName, socket: Socket): Promise<void> {
-    const { tap, onLogin } = this.#parts;
+    const { tap, onLogin, program, serverOf, activeReplication } = this.#parts;
     const link = tap.open(this.#instance, kind);
     link.clientPort = socket.remotePort;
-    const admission = await admit(this.#parts, kind, socket, undefined, this.#parts.program.watch?.watchLogin(kind, socket));
+    const [replication, { replica }, hasReplicaAddress] = [activeReplication(), serverOf(kind), this.#hasReplicaAddress(kind, socket)];
+    const isForReplica = hasReplicaAddress && replication !== null && replica !== undefined;
+    if (isForReplica) link.awaitReplica = (statement) => replication.awaitTurn(replica, link, statement);
+    const watch = hasReplicaAddress ? undefined : program.watch?.watchLogin(kind, socket);
+    const admission = await admit(this.#parts, kind, socket, undefined, { watch, isForReplica });
     const hasSteps = admission !== null && onLogin(kind);
     if (hasSteps && admission.relay !== undefined) return admission.relay(createBrokerGate(tap, link));
     if (hasSteps) return void new DatabaseProxy(tap, link, kind, withPatch(tap, link, admission));
@@ -77,8 +95,9 @@ export class Wiring {
 
   async openWithoutFence(): Promise<void> {
     const { machine } = this.#instance;
-    for (const { kind } of this.#parts.program.databases)
-      this.databases.set(kind, await machine.listen(0, (socket) => void this.#acceptDatabase(kind, socket)));
+    for (const { kind, replica } of this.#parts.program.databases)
+      for (const endpoints of replica === undefined ? [this.databases] : [this.databases, this.replicas])
+        endpoints.set(kind, await machine.listen(0, (socket) => void this.#acceptDatabase(kind, socket)));
     const mailPort = this.#parts.program.mailHosts[0]?.port ?? PLAIN_MAIL_PORT;
     this.mail = await machine.listen(0, (socket) => acceptMail(this.#parts, this.#instance, socket, mailPort));
     this.proxy = await machine.listen(0, (socket) => this.#gateway.accept(socket, 0));
@@ -102,6 +121,7 @@ export class Wiring {
       certificate,
       keptFolders,
       unknownNames,
+      replicaNames: program.databases.flatMap(({ replica }) => replica?.hosts ?? []),
     });
     const listen = async (port: number, onConnection: (socket: Socket) => void): Promise<Endpoint | undefined> => {
       if (port === options.port || takenPorts.has(port)) return undefined;
@@ -113,6 +133,7 @@ export class Wiring {
       const { kind, socketPaths } = database;
       const [endpoint] = await Promise.all(portsOf(database).map((port) => listenForDatabase(kind, port)));
       if (endpoint !== undefined) this.databases.set(kind, endpoint);
+      if (endpoint !== undefined) this.replicas.set(kind, { ...endpoint, host: ADDRESS_OF_REPLICAS });
       await machine.listenAt(this.#socketOf(kind), (socket) => void this.#acceptDatabase(kind, socket));
       await machine.routeSockets(
         [...STORES[kind].signs.socketPaths, ...socketPaths].map((path) => ({ path, target: this.#socketOf(kind) })),

@@ -37,6 +37,7 @@ export const mongodb: ServerStore = {
   reservedSettings: /^(diagnosticData\w+|shutdownTimeoutMillisForSignaledShutdown)$/,
   replicas: {
     urlVariable: 'MONGODB_REPLICA_URL',
+    runners: ['simulator'],
     insteadOfSynchronous: "each write has a write concern, by default `w: 'majority'`",
     url: (target, hosts, database = DEFAULT_DATABASE) =>
       `mongodb://${hosts.map((host) => `${host}:${MONGODB_PORT}`).join()}/${database}?${URL_OPTIONS[target]}`,

@@ -34,7 +34,7 @@ export const postgres: SqlStore = {
     'dynamic_shared_memory_type|wal_sync_method|autovacuum|io_method',
     'primary_(conninfo|slot_name)|synchronous_standby_names|hot_standby|recovery_target\\w*|(archive|restore)_\\w+',
   ]),
-  replicas: { urlVariable: 'DATABASE_REPLICA_URL' },
+  replicas: { urlVariable: 'DATABASE_REPLICA_URL', runners: ['simulator', 'processes'] },
   createFraming,
   delayCommit: delayPostgresCommit,
   createWire: () => new PostgresWire(),

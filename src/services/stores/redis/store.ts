@@ -30,7 +30,7 @@ export const redis: ServerStore = {
     'io_threads\\w*|jemalloc_bg_thread|appendfsync|loadmodule|cluster_enabled|sentinel',
     '(replica|slave)of|(replica|slave)_announce_(ip|port)|repl_diskless_(sync|load)|dual_channel_replication_enabled',
   ]),
-  replicas: { urlVariable: 'REDIS_REPLICA_URL', insteadOfSynchronous: 'a service can send WAIT' },
+  replicas: { urlVariable: 'REDIS_REPLICA_URL', runners: ['simulator'], insteadOfSynchronous: 'a service can send WAIT' },
   createFraming,
   loadServer: async () => (await import('./server/redis-server.ts')).openRedisServer,
 };

@@ -6,7 +6,7 @@ import { hasRoomForCopy } from '../../../base/node/free-space.ts';
 import type { Keeper } from './server.ts';
 
 /** Replaces the target, and keeps owners and modes. Resolves with null on success, or else with the error message. */
-async function copyFolder(keeper: Keeper, source: string, target: string): Promise<string | null> {
+export async function copyFolder(keeper: Keeper, source: string, target: string): Promise<string | null> {
   await rm(target, { recursive: true, force: true });
   const copying = keeper.spawn({ file: 'cp', args: ['-a', source, target], cwd: '/' }, { env: { PATH: process.env.PATH ?? '' } });
   return (await copying.ended) === 0 ? null : copying.output().split('\n', 1).join();

@@ -43,6 +43,8 @@ export interface ServerSpec {
   readonly passwords?: readonly string[] | undefined;
   /** From `--database`: Lightcone makes a database of its own on that server, and starts no temporary one. */
   readonly serverUrl?: string | undefined;
+  /** Present if the temporary server gets a read replica. */
+  readonly replica?: object | undefined;
 }
 
 /**
@@ -98,6 +100,8 @@ export interface LoginWatch {
 
 export interface Arrival {
   readonly watch?: LoginWatch | undefined;
+  /** The client has connected to an address of the server's `replica`. */
+  readonly isForReplica?: boolean;
   /** The address that the client has connected to. Null for a Unix socket. */
   readonly endpoint: Endpoint | null;
   /** For a client that asks for TLS. Services trust its certificate. */
@@ -118,7 +122,19 @@ export interface SavedServer {
   readonly names?: unknown;
 }
 
+export interface Replica {
+  readonly isHeld: boolean;
+  /** Resolves when the replica has applied every commit of the primary, or at once while it is held. Rejects with LC_ENVIRONMENT. */
+  catchUp(): Promise<void>;
+  /** Catches up, and then holds the replication stream until `release`. */
+  hold(): Promise<void>;
+  release(): void;
+  /** How many statements on the replica wait for a lock. While it is held, those that sleep or wait for a log position count too. */
+  countWaits(): Promise<number>;
+}
+
 export interface DatabaseServer extends ServerQueries {
+  readonly replica?: Replica | undefined;
   /** Such as `PostgreSQL 15.8`. */
   readonly label: string;
   /** The URL that a client is given for a proxy at that address. */

@@ -1,6 +1,7 @@
 /** What differs between a temporary PostgreSQL and the user's own. Databases go by the names that services know, unless said otherwise. */
 import type { Duplex } from 'node:stream';
 import type { ClientConfig } from 'pg';
+import type { Replica } from '../../shared/server.ts';
 
 export const USUAL_DATABASE = 'postgres';
 
@@ -23,6 +24,7 @@ export interface Cluster {
   readonly address: Pick<ClientConfig, 'host' | 'port' | 'ssl' | 'connectionTimeoutMillis'>;
   /** A paused connection that awaits its first message. */
   dial(): Promise<Duplex>;
+  readonly replica?: (Replica & Pick<Cluster, 'dial'>) | undefined;
   /** Without the templates. */
   listDatabases(): Promise<readonly string[]>;
   hasDatabase(name: string): Promise<boolean>;

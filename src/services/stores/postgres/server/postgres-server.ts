@@ -4,7 +4,7 @@ import type { Duplex } from 'node:stream';
 import type { Client, ClientConfig } from 'pg';
 import { type MovableStore, openRealStore, type SqlSession, type Store } from '../../../database-changes/index.ts';
 import { countRowsOf } from '../../shared/row-counts.ts';
-import type { Admission, Arrival, DatabaseServer, Endpoint, OpenServer, SavedServer, ServerSpec } from '../../shared/server.ts';
+import type { Admission, Arrival, DatabaseServer, Endpoint, OpenServer, Replica, SavedServer, ServerSpec } from '../../shared/server.ts';
 import { authorityOf, OpenStreams } from '../../shared/streams.ts';
 import { openPostgresStore } from '../changes/contents.ts';
 import { watchLogin } from '../copy/login.ts';
@@ -30,6 +30,7 @@ interface Route {
 
 class PostgresServer implements DatabaseServer {
   readonly label: string;
+  readonly replica: Replica | undefined;
   hasLearnedTls = false;
   readonly #database: ServerSpec;
   readonly #cluster: Cluster;
@@ -50,6 +51,7 @@ class PostgresServer implements DatabaseServer {
 
   constructor(database: ServerSpec, cluster: Cluster) {
     this.label = cluster.label;
+    this.replica = cluster.replica;
     this.#database = database;
     this.#cluster = cluster;
     this.#names = new DatabaseNames(cluster, database.names);
@@ -71,10 +73,11 @@ class PostgresServer implements DatabaseServer {
 
   async admit(plain: Duplex, arrival: Arrival): Promise<Admission | null> {
     let client = this.#streams.add(plain);
+    const replica = arrival.isForReplica ? this.#cluster.replica : undefined;
     try {
       const opening = await readOpening(plain, arrival, this.#database.needsTls || this.hasLearnedTls);
       if (opening.kind === 'wanted-tls') this.hasLearnedTls = true;
-      if (opening.kind === 'cancel') await this.#cancel(opening.bytes);
+      if (opening.kind === 'cancel') await this.#cancel(opening.bytes, replica);
       if (opening.kind !== 'startup') {
         if (opening.kind === 'cancel') opening.client.end().resume();
         else plain.destroy();
@@ -83,7 +86,7 @@ class PostgresServer implements DatabaseServer {
       client = opening.client;
       if (arrival.watch !== undefined && opening.parameters.application_name !== 'pg_isready')
         await watchLogin(arrival.watch, client, opening.user, opening.database);
-      const { server, greeting, error, database } = await this.#logIn(opening);
+      const { server, greeting, error, database } = await this.#logIn(opening, replica);
       if (error !== null || client.destroyed) {
         server.destroy();
         client.end(greeting).resume();
@@ -231,8 +234,8 @@ class PostgresServer implements DatabaseServer {
   }
 
   /** The server closes the connection when it has passed the request on. Clients wait for that. */
-  async #cancel(request: Buffer): Promise<void> {
-    const server = this.#streams.add(await this.#cluster.dial());
+  async #cancel(request: Buffer, replica: Cluster['replica']): Promise<void> {
+    const server = this.#streams.add(await (replica ?? this.#cluster).dial());
     server.write(request);
     await new Promise((resolve) => server.once('close', resolve).resume());
   }
@@ -257,18 +260,20 @@ class PostgresServer implements DatabaseServer {
     return this.#routes.get(key) ?? this.#inTurn(async () => this.#routes.get(key) ?? findRoute());
   }
 
-  async #logIn(startup: Startup, mayRetry = true): Promise<ServerLogin & Pick<Route, 'database'>> {
+  async #logIn(startup: Startup, replica: Cluster['replica'], mayRetry = true): Promise<ServerLogin & Pick<Route, 'database'>> {
     const key = `${startup.user}\0${startup.database}`;
     const { credentials, database } = await this.#route(key, startup);
+    // The role or the database may be new.
+    await replica?.catchUp();
     const { parameters } = startup;
     const connect = async (): Promise<ServerLogin> =>
-      logIn(this.#streams.add(await this.#cluster.dial()), credentials, this.#cluster.realName(database), startup);
+      logIn(this.#streams.add(await (replica ?? this.#cluster).dial()), credentials, this.#cluster.realName(database), startup);
     // Spares would miss an ALTER DATABASE of the setup, block its DROP DATABASE, or use up a limit that the test is about.
     const usesSpares = this.#databaseOfServices !== null && !('max_connections' in this.#database.settings || 'replication' in parameters);
-    const login = await (usesSpares ? this.#spares.take(startup.bytes.toString('latin1'), connect) : connect());
+    const login = await (usesSpares && replica === undefined ? this.#spares.take(startup.bytes.toString('latin1'), connect) : connect());
     if (login.error?.code !== BAD_ROLE || !mayRetry) return { ...login, database };
     this.#routes.delete(key);
-    return this.#logIn(startup, false);
+    return this.#logIn(startup, replica, false);
   }
 }
 

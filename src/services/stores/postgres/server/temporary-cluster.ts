@@ -12,6 +12,7 @@ import { POSTGRES_PORT } from '../protocol/in-words.ts';
 import { type Cluster, type Credentials, USUAL_DATABASE } from './cluster.ts';
 import { startOnEmptyCluster } from './empty-cluster.ts';
 import { withSession } from './sessions.ts';
+import { REPLICATION_SETTINGS, Standby, socketIn } from './standby.ts';
 
 const ADMINISTRATOR: Credentials = { user: 'postgres' };
 
@@ -35,10 +36,12 @@ const DEFAULT_SETTINGS = {
   log_min_error_statement: 'panic',
 };
 
-function settingsArguments(database: ServerSpec, folder: string): readonly string[] {
+function settingsArguments(database: ServerSpec, folder: string, more: ServerSpec['settings']): readonly string[] {
   const settings = {
     ...DEFAULT_SETTINGS,
     ...database.settings,
+    ...(database.replica && REPLICATION_SETTINGS),
+    ...more,
     listen_addresses: '',
     port: POSTGRES_PORT,
     unix_socket_directories: `"${folder}"`,
@@ -53,16 +56,19 @@ export async function openTemporaryCluster(database: ServerSpec, keeper: Keeper)
   const folder = createServerFolder(keeper, 'postgres');
   const data = join(folder, 'data');
   const address = { host: folder, port: POSTGRES_PORT, ssl: false };
-  const args = ['-D', data, ...settingsArguments(database, folder)];
 
   /** A lasting session would be in the way of DROP DATABASE, or of CREATE DATABASE with its database as the template. */
-  const administer = <T>(work: (client: Client) => Promise<T>): Promise<T> =>
-    withSession({ ...address, ...ADMINISTRATOR, database: 'template1' }, work);
+  const administer = <T>(work: (client: Client) => Promise<T>, host = folder): Promise<T> =>
+    withSession({ ...address, host, ...ADMINISTRATOR, database: 'template1' }, work);
 
-  const probe = (): Promise<void> => administer(async () => {});
   // On SIGQUIT the server ends its children, which have sessions of their own, and removes its System V segment.
-  const launch = (): Promise<KeptProcess> =>
-    startServer(keeper, postgresProgram.title, { file: binary, args, cwd: folder }, probe, { signal: 'SIGQUIT', env: { PGHOST: folder } });
+  const launchIn = (cwd: string, settings: ServerSpec['settings'] = {}): Promise<KeptProcess> => {
+    const args = ['-D', join(cwd, 'data'), ...settingsArguments(database, cwd, settings)];
+    const probe = (): Promise<void> => administer(async () => {}, cwd);
+    return startServer(keeper, postgresProgram.title, { file: binary, args, cwd }, probe, { signal: 'SIGQUIT', env: { PGHOST: cwd } });
+  };
+  const replica = database.replica && new Standby(keeper, folder, launchIn);
+  const launch = (): Promise<KeptProcess> => replica?.startWith(data, () => launchIn(folder)) ?? launchIn(folder);
   let server = await startOnEmptyCluster(keeper, binary, data, launch);
 
   return {
@@ -72,7 +78,8 @@ export async function openTemporaryCluster(database: ServerSpec, keeper: Keeper)
     watchDatabase: USUAL_DATABASE,
     ownSessions: 'true',
     address,
-    dial: () => connectTo({ path: join(folder, `.s.PGSQL.${POSTGRES_PORT}`) }),
+    dial: () => connectTo({ path: socketIn(folder) }),
+    replica,
     listDatabases: () =>
       administer(async (client) => {
         const { rows } = await client.query('SELECT datname FROM pg_database WHERE datallowconn AND NOT datistemplate ORDER BY datname');
@@ -99,6 +106,7 @@ export async function openTemporaryCluster(database: ServerSpec, keeper: Keeper)
     // Only a clean shutdown keeps the rows of unlogged tables.
     async save(saved): Promise<boolean> {
       if ((await administer((client) => client.query(ALTERED_SETTINGS))).rowCount !== 0) return false;
+      await replica?.stop();
       const file = join(dirname(realpathSync(binary)), 'pg_ctl');
       await runServerTool(keeper, postgresProgram.title, { file, args: ['stop', '--no-wait', '--mode=fast', '-D', data], cwd: folder });
       await awaitShutdown(postgresProgram.title, server);
@@ -108,10 +116,11 @@ export async function openTemporaryCluster(database: ServerSpec, keeper: Keeper)
     },
     // New files also undo ALTER SYSTEM, and changes of the templates.
     async reset(saved): Promise<void> {
+      await replica?.stop();
       await server.stop();
       await (saved === undefined ? rm(data, { recursive: true, force: true }) : loadFolder(keeper, saved, data));
       server = await (saved === undefined ? startOnEmptyCluster(keeper, binary, data, launch) : launch());
     },
-    close: async () => {},
+    close: async () => replica?.stop(),
   };
 }
