@@ -10,5 +10,6 @@ export { SessionPool } from './parallel/session-pool.ts';
 export { PATIENCE } from './run/caller.ts';
 export { LONGEST_IDLE_MS, LONGEST_START_MS } from './run/instance.ts';
 export { LONG_WAIT_MS, LONGEST_STALL_MS, openRunner, RECOVERY_MS, RealRunner } from './run/runner.ts';
+export { SetupStore } from './run/saved-setup.ts';
 export { LONGEST_PREPARE_MS, Session } from './run/session.ts';
 export { LONGEST_STEP_MINUTES } from './run/setup.ts';

@@ -12,7 +12,7 @@ import { ProcessView } from './process-view.ts';
 import type { Refusal } from './refusals.ts';
 
 export const LOOPBACK = '127.0.0.1';
-const AGENT = new URL(`./agent${import.meta.url.endsWith('.ts') ? '.ts' : '.js'}`, import.meta.url);
+export const AGENT = new URL(`./agent${import.meta.url.endsWith('.ts') ? '.ts' : '.js'}`, import.meta.url);
 
 type Answered = Reply & { readonly handle?: unknown };
 

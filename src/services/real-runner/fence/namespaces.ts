@@ -58,10 +58,12 @@ export function inMountNamespace(command: readonly string[]): readonly string[] 
   return [toolPath('unshare'), ...(usesUserNamespace() ? AS_MAPPED_ROOT : []), '--mount', '--', ...command];
 }
 
-/** The `nsenter` prefix that runs a command in the mount namespace of the process `pid`. */
-export function enterMountNamespace(pid: number): readonly string[] {
-  return [toolPath('nsenter'), `--target=${pid}`, ...(usesUserNamespace() ? ['--user', '--preserve-credentials'] : []), '--mount', '--'];
+function enterNamespace(pid: number, option: '--mount' | '--net'): readonly string[] {
+  return [toolPath('nsenter'), `--target=${pid}`, ...(usesUserNamespace() ? ['--user', '--preserve-credentials'] : []), option, '--'];
 }
+
+/** The `nsenter` prefix that runs a command in the mount namespace of the process `pid`. */
+export const enterMountNamespace = (pid: number): readonly string[] => enterNamespace(pid, '--mount');
 
 /** The `unshare` prefix that runs a command in new namespaces. Their first process is a shell, which collects orphans and ends with the command. */
 export const enterNewNamespaces = (): readonly string[] => [
@@ -74,10 +76,20 @@ export const enterNewNamespaces = (): readonly string[] => [
   'sh',
 ];
 
-/** The `unshare` prefix that runs a command in `cwd` as `uid`, with no network. It drops the root id that `enterMountNamespace` gives. */
-export function withoutNetwork(cwd: string, uid = process.geteuid?.(), gid = process.getegid?.()): readonly string[] {
+/** The `unshare` prefix that runs a command in a new network with only loopback. `withoutNetwork` can join that network. */
+export function inLoopbackNetwork(): readonly string[] {
+  const script = ['/bin/sh', '-c', '"$0" link set lo up && exec "$@"', toolPath('ip')];
+  return [toolPath('unshare'), ...(usesUserNamespace() ? AS_MAPPED_ROOT : []), '--net', '--', ...script];
+}
+
+/**
+ * The prefix that runs a command in `cwd` as `uid`, with no network, or else in the network of the process `neighbour`. It drops the root
+ * id that `enterMountNamespace` gives.
+ */
+export function withoutNetwork(cwd: string, neighbour?: number, uid = process.geteuid?.(), gid = process.getegid?.()): readonly string[] {
   const user = usesUserNamespace() ? ['--user', `--map-user=${uid}`, `--map-group=${gid}`] : [`--setgid=${gid}`, `--setuid=${uid}`];
-  return [toolPath('unshare'), '--net', ...user, `--wd=${cwd}`, '--'];
+  const unshare = neighbour === undefined ? [toolPath('unshare'), '--net'] : [...enterNamespace(neighbour, '--net'), toolPath('unshare')];
+  return [...unshare, ...user, `--wd=${cwd}`, '--'];
 }
 
 export const isInLoopbackNetwork = (): boolean => process.env[LOOPBACK_VARIABLE] !== undefined;

@@ -5,17 +5,23 @@
  */
 import { execFileSync } from 'node:child_process';
 import { mkdirSync } from 'node:fs';
+import type { Server } from 'node:net';
 import { join } from 'node:path';
 import { isRoot, NOBODY } from '../../../clusters/adapters/index.ts';
 import type { Keeper } from '../../stores/index.ts';
 import { Layer, layerError } from '../files/layer.ts';
 import { MountNamespace } from '../files/mount-namespace.ts';
-import { usesUserNamespace, whyNoFence, withoutNetwork } from './namespaces.ts';
+import { AgentChannel } from './agent-channel.ts';
+import { AGENT } from './machine.ts';
+import { inLoopbackNetwork, usesUserNamespace, whyNoFence, withoutNetwork } from './namespaces.ts';
+import type { Order, Reply } from './orders.ts';
 import { OuterSockets } from './outer-sockets.ts';
 
 export class ServerFence {
   #namespace: MountNamespace | null = null;
   #layer: Layer | null = null;
+  /** By the folder of a server: the agent whose network that server shares. */
+  readonly #agents = new Map<string, AgentChannel<Order, Reply>>();
   #opened = Promise.resolve();
   /** The command prefix that runs a server on the session's clock. */
   clockPrefix: readonly string[] = [];
@@ -42,20 +48,31 @@ export class ServerFence {
     return this.#layer?.overlays.map(({ upper }) => upper) ?? [];
   }
 
+  /** See `Keeper.serverFence`. */
+  async listenBeside(cwd: string): Promise<Server | null> {
+    await this.#opened;
+    if (whyNoFence() !== null) return null;
+    const agent = new AgentChannel<Order, Reply>([...(this.#namespace?.entrance ?? []), ...inLoopbackNetwork()], AGENT);
+    this.#agents.set(cwd, agent);
+    return (await agent.ask({ do: 'listen', port: 0 })).handle as Server;
+  }
+
   /** The command prefix that isolates a server and drops root. Empty if the system forbids namespaces. `cwd` is the server's folder. */
   async prefixFor(cwd: string): Promise<readonly string[]> {
     await this.#opened;
     if (whyNoFence() !== null) return [];
     // Root in a user namespace cannot change to another user. It is only mapped to that user's id, so root has to own the files.
     if (isRoot() && usesUserNamespace()) execFileSync('chown', ['-R', `0:${process.getegid?.()}`, cwd]);
+    const neighbour = this.#agents.get(cwd)?.pid;
     return [
       ...this.clockPrefix,
       ...(this.#namespace?.entrance ?? []),
-      ...(isRoot() ? withoutNetwork(cwd, NOBODY, NOBODY) : withoutNetwork(cwd)),
+      ...(isRoot() ? withoutNetwork(cwd, neighbour, NOBODY, NOBODY) : withoutNetwork(cwd, neighbour)),
     ];
   }
 
   async close(): Promise<void> {
+    await Promise.all([...this.#agents.values()].map((agent) => agent.close()));
     await this.#namespace?.close();
   }
 }

@@ -38,6 +38,7 @@ export const mysql: SqlStore = {
     ],
     '(loose_)?',
   ),
+  replicas: { urlVariable: 'MYSQL_REPLICA_URL', runners: ['processes'] },
   createFraming,
   delayCommit: delayMysqlCommit,
   createWire: () => new MysqlWire(),

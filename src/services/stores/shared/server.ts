@@ -6,6 +6,7 @@
  * 3. The proxy then reads and holds the statements between the two streams of the `Admission`.
  */
 
+import type { Server } from 'node:net';
 import type { Duplex } from 'node:stream';
 import type { SecureContext } from 'node:tls';
 import type { Store } from '../../database-changes/index.ts';
@@ -194,7 +195,11 @@ export interface Keeper {
   /** A temporary folder with a short path, which other users can enter but not list. It is removed last. */
   readonly folder: string;
   /** Isolates the servers that are started through this keeper. Absent when a test starts a stand-in for a user's server. */
-  readonly serverFence?: { prefixFor(cwd: string): Promise<readonly string[]> };
+  readonly serverFence?: {
+    prefixFor(cwd: string): Promise<readonly string[]>;
+    /** Opens a TCP listener that only the servers started in `cwd` from now on can reach. Null if servers have no network of their own. */
+    listenBeside(cwd: string): Promise<Server | null>;
+  };
   spawn(command: Command, options: KeptOptions): KeptProcess;
   /** The command is run at the end, unless the returned function has been called. Secrets belong in `env`, not in arguments. */
   runAtEnd(command: Command, env: Variables): () => void;

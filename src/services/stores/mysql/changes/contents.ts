@@ -139,15 +139,14 @@ class MysqlStore implements MovableStore {
     if (nextValues === null) return false;
     const moved = this.#counters.filter(({ id, nextValue, isSequence }) => isSequence || (nextValues.get(id) ?? FIRST_VALUE) !== nextValue);
     const writes = [...this.#tables.values()].flatMap((rows) => rows.statementsToRestore());
-    const statements = [
-      ...(writes.length > 0 ? ['BEGIN', ...writes, 'COMMIT'] : []),
-      ...moved.map((each) => setCounter(each, each.nextValue)),
-    ];
+    const transaction = writes.length > 0 ? ['BEGIN', ...writes, 'COMMIT'] : [];
+    const statements = [...transaction, ...moved.map((each) => setCounter(each, each.nextValue))];
     const needsPurge = writes.length > 0 || this.#hasUnpurgedWrites;
     const { real } = this.#server;
     const before = real !== null && needsPurge ? await readInnodbStatus(this.#session, real) : null;
     try {
       if (!(await tryWhenFree(this.#session, statements))) return false;
+      if (real?.mirror !== undefined && !(await tryWhenFree(real.mirror, transaction))) return false;
     } catch (error) {
       if (isServerError(error)) return false;
       throw error;
@@ -414,6 +413,7 @@ export async function openMysqlStore(source: LogSource, connect: ConnectMysql, d
   const snapshot = await connectOwnSession(connect, 'REPEATABLE READ', isMariadb);
   const schema = await readSchema(session, filter, isMariadb);
   await guardTriggers(session, schema.triggers, isMariadb);
+  if (real?.mirror !== undefined) await guardTriggers(real.mirror, schema.triggers, isMariadb);
   // A sequence tells only where its cached values end, so it starts from there.
   const restarts = schema.counters.filter(({ isSequence }) => isSequence).map((counter) => setCounter(counter, counter.nextValue));
   await runWhenFree(session, restarts);

@@ -14,6 +14,8 @@ export interface RealMysql {
   readonly user: string;
   /** On a server that other people use, the start of the names of Lightcone's databases. */
   readonly prefix: string | null;
+  /** Present if the server has a temporary replica. See `openMirror`. */
+  readonly mirror?: OwnSession | undefined;
   /** The name by which the services know a database. */
   clientNameOf(database: string): string;
   /** Opens a paused connection of the administrator, on which the server waits for a command. */

@@ -1,5 +1,6 @@
 /** The real server behind the proxy, which is a temporary server or the user's, and Lightcone's own connections to it. */
 import type { Connection, ConnectionOptions } from 'mysql2/promise';
+import type { Replica } from '../../shared/server.ts';
 import type { Account, Address } from './server-login.ts';
 
 export type Row = { readonly [column: string]: unknown };
@@ -15,6 +16,7 @@ export interface Version {
 
 export interface Backend extends Version {
   readonly address: Address;
+  readonly replica?: (Replica & { readonly address: Address }) | undefined;
   readonly administrator: Account;
   /** Every client of the proxy is logged in with this account. */
   readonly serviceAccount: Account;

@@ -9,7 +9,8 @@ const WAITING_STATE = /^(Waiting for .*\b(lock|flush)|User lock)$/;
 /** A transaction whose statement waits for a row lock or an auto-increment lock. The report of the last deadlock has no such heading. */
 const WAITING_TRANSACTION = /^---TRANSACTION .*\n(?:mysql tables in use .*\n)?LOCK WAIT .*\n(?:MySQL|MariaDB) thread id (\d+),/gm;
 
-export async function countLockWaits(query: Query, user: string): Promise<number> {
+/** `otherState` matches the states of further sessions that count as waiting. */
+export async function countLockWaits(query: Query, user: string, otherState?: RegExp): Promise<number> {
   const all = await query('SHOW PROCESSLIST');
   const running = all.filter(({ User, Command, State }) => (User === user && Command !== 'Sleep') || State === 'User lock');
   if (running.length === 0) return 0;
@@ -18,5 +19,6 @@ export async function countLockWaits(query: Query, user: string): Promise<number
   // Within a trigger, MariaDB's process list shows the trigger's definer. InnoDB still names the user.
   const isOwn = (id: unknown): boolean => new RegExp(`thread id ${id},.* ${user} User lock`).test(String(status));
   const own = running.filter(({ Id, User }) => User === user || isOwn(Id));
-  return own.filter(({ Id, State }) => WAITING_STATE.test(String(State)) || waitingIds.includes(String(Id))).length;
+  const isWaiting = (state: string): boolean => WAITING_STATE.test(state) || otherState?.test(state) === true;
+  return own.filter(({ Id, State }) => isWaiting(String(State)) || waitingIds.includes(String(Id))).length;
 }

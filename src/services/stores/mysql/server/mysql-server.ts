@@ -7,6 +7,7 @@ import { countRowsOf } from '../../shared/row-counts.ts';
 import type { Admission, Arrival, DatabaseServer, Endpoint, OpenServer, SavedServer, ServerSpec } from '../../shared/server.ts';
 import { authorityOf, OpenStreams } from '../../shared/streams.ts';
 import { openMysqlStore } from '../changes/contents.ts';
+import { openMirror } from '../changes/mirror.ts';
 import { watchLogin } from '../copy/login.ts';
 import { encodeResponse } from '../protocol/handshake.ts';
 import { encodePacket, marks } from '../protocol/packets.ts';
@@ -26,6 +27,7 @@ const TABLES = `SELECT table_name AS name, CONCAT('\`', REPLACE(table_name, '\`'
 
 class MysqlServer implements DatabaseServer {
   readonly label: string;
+  readonly replica: Backend['replica'];
   hasLearnedTls = false;
   readonly #backend: Backend;
   readonly #options: ServerSpec;
@@ -40,6 +42,7 @@ class MysqlServer implements DatabaseServer {
 
   constructor(backend: Backend, options: ServerSpec) {
     this.label = backend.label;
+    this.replica = backend.replica;
     this.#backend = backend;
     this.#options = options;
     this.#names = this.#createNames();
@@ -54,7 +57,7 @@ class MysqlServer implements DatabaseServer {
     const client = new Conversation(this.#streams.add(stream));
     let server: ServerConnection | undefined;
     try {
-      server = await ServerConnection.open(this.#backend.address);
+      server = await ServerConnection.open((arrival.isForReplica && this.replica?.address) || this.#backend.address);
       this.#streams.add(server.socket);
       const admission = await this.#logIn(client, server, arrival);
       if (admission !== null) return admission;
@@ -82,7 +85,7 @@ class MysqlServer implements DatabaseServer {
   }
 
   async openStores(): Promise<readonly Store[]> {
-    const { address, administrator, serviceAccount, isMariadb, version, prefix } = this.#backend;
+    const { address, administrator, serviceAccount, isMariadb, version, prefix, replica } = this.#backend;
     const server = {
       isMariadb,
       version,
@@ -92,14 +95,15 @@ class MysqlServer implements DatabaseServer {
       openSession: async () => this.#streams.add(await openPlainSession(address, administrator)),
     };
     const connections: Connection[] = [];
-    const connect = async (options: ConnectionOptions): Promise<Connection> => {
-      const connection = await this.#connect(administrator, options);
+    const connect = async (options: ConnectionOptions, at = address): Promise<Connection> => {
+      const connection = await this.#connect(administrator, options, at);
       connections.push(connection);
       return connection;
     };
     const open = async (): Promise<MovableStore[]> => {
       this.#hasStores = true;
-      return [await openMysqlStore(server, connect, await this.#names.databaseOfServices())];
+      const mirror = replica && (await openMirror(replica, (options) => connect(options, replica.address), isMariadb));
+      return [await openMysqlStore({ ...server, mirror }, connect, await this.#names.databaseOfServices())];
     };
     const release = async (): Promise<void> => {
       this.#hasStores = false;
@@ -161,6 +165,8 @@ class MysqlServer implements DatabaseServer {
     if (response.database) watched?.onDatabase(response.database);
     await this.#backend.noteUser(this.#administer, response.user);
     const database = response.database ? await this.#names.choose(response.database) : null;
+    // The database may be new.
+    if (arrival.isForReplica) await this.replica?.catchUp();
     if (server.socket.destroyed) return null;
     this.#admitted.set(server, { database });
     server.socket.once('close', () => this.#admitted.delete(server));
@@ -173,8 +179,8 @@ class MysqlServer implements DatabaseServer {
     return { client: client.stream, server: translating, login: encodePacket(1, encodeResponse(response)) };
   }
 
-  async #connect(account: Account, options: ConnectionOptions): Promise<Connection> {
-    const connection = await connectAs(this.#backend.address, account, options);
+  async #connect(account: Account, options: ConnectionOptions, address = this.#backend.address): Promise<Connection> {
+    const connection = await connectAs(address, account, options);
     this.#connections.add(connection);
     return connection;
   }

@@ -8,6 +8,7 @@ import type { Keeper, KeptProcess, ServerSpec } from '../../shared/server.ts';
 import { awaitShutdown, createServerFolder, requireServer, runServerTool, startServer } from '../../shared/temporary-server.ts';
 import { BINLOG_SETTINGS } from '../changes/change-log.ts';
 import { type Backend, dropDatabases, type Query, quoteName, readVersion, withConnection } from './backend.ts';
+import { MYSQL_GTID_SETTINGS, MysqlReplica, socketIn } from './replica.ts';
 import type { Account, Address } from './server-login.ts';
 
 type Settings = ServerSpec['settings'];
@@ -66,27 +67,49 @@ function readBootstrap(binary: string): string {
 interface Installation {
   readonly address: Address;
   readonly datadir: string;
+  readonly replica: MysqlReplica | undefined;
   /** Resolves when `firstWork` has succeeded on a connection of that account. */
   launch(account: Account, firstWork: (query: Query) => Promise<unknown>): Promise<KeptProcess>;
 }
 
-async function install(settings: Settings, keeper: Keeper): Promise<Installation> {
+async function install({ settings, replica: wantsReplica }: ServerSpec, keeper: Keeper): Promise<Installation> {
   const { binary: file, label } = requireServer(mysqlProgram, 'name a server with --database URL');
   const [title = '', isMariadb] = [label.split(' ')[0], label.startsWith('MariaDB')];
   const cwd = createServerFolder(keeper, 'mysql');
-  const [datadir, socketPath] = [join(cwd, 'data'), join(cwd, 'mysql.sock')];
+  const datadir = join(cwd, 'data');
   mkdirSync(datadir);
   giveToServer(datadir);
   // Of two settings with the same name, the later counts.
-  const places = { datadir, tmpdir: cwd, socket: socketPath, pid_file: join(cwd, 'mysql.pid'), skip_networking: true };
-  const args = ['--no-defaults', ...[USUAL_SETTINGS, isMariadb ? MARIADB_SETTINGS : MYSQL_SETTINGS, settings, places].flatMap(toArguments)];
+  const argumentsIn = (folder: string): string[] => {
+    const places = {
+      datadir: join(folder, 'data'),
+      tmpdir: folder,
+      socket: socketIn(folder),
+      pid_file: join(folder, 'mysql.pid'),
+      skip_networking: true,
+    };
+    return ['--no-defaults', ...[USUAL_SETTINGS, isMariadb ? MARIADB_SETTINGS : MYSQL_SETTINGS, settings, places].flatMap(toArguments)];
+  };
+  const args = argumentsIn(cwd);
   if (isMariadb) await runServerTool(keeper, title, { file, args: [...args, '--bootstrap'], cwd }, { input: readBootstrap(file) });
   else await runServerTool(keeper, title, { file, args: [...args, '--initialize-insecure'], cwd });
-  const logging = toArguments(isMariadb ? BINLOG_SETTINGS : MYSQL_BINLOG_SETTINGS);
-  const address = { socketPath };
-  const launch: Installation['launch'] = (account, firstWork) =>
-    startServer(keeper, title, { file, args: [...args, ...logging], cwd }, () => withConnection(address, account, firstWork));
-  return { address, datadir, launch };
+  const logging = isMariadb ? BINLOG_SETTINGS : { ...MYSQL_BINLOG_SETTINGS, ...(wantsReplica && MYSQL_GTID_SETTINGS) };
+  const launchIn = (
+    folder: string,
+    more: Settings,
+    account: Account,
+    firstWork: (query: Query) => Promise<unknown> = readVersion,
+  ): Promise<KeptProcess> => {
+    const command = { file, args: [...argumentsIn(folder), ...toArguments({ ...logging, ...more })], cwd: folder };
+    return startServer(keeper, title, command, () => withConnection({ socketPath: socketIn(folder) }, account, firstWork));
+  };
+  const primary = { folder: cwd, isMariadb, administrator: ADMINISTRATOR, serviceAccount: SERVICE_ACCOUNT, launchIn };
+  const replica = wantsReplica && new MysqlReplica(keeper, primary);
+  const launch: Installation['launch'] = (account, firstWork) => {
+    const launchPrimary = (): Promise<KeptProcess> => launchIn(cwd, {}, account, firstWork);
+    return replica?.startAs(account, launchPrimary) ?? launchPrimary();
+  };
+  return { address: { socketPath: socketIn(cwd) }, datadir, replica, launch };
 }
 
 async function createUser(query: Query, name: string): Promise<void> {
@@ -113,8 +136,8 @@ async function describeVolatileState(query: Query): Promise<string> {
   return JSON.stringify([variables, await query(`${tables} AND (engine = 'MEMORY' OR table_type = 'SEQUENCE')`)]);
 }
 
-export async function startTemporaryBackend({ settings, users }: ServerSpec, keeper: Keeper): Promise<Backend> {
-  const { address, datadir, launch } = await install(settings, keeper);
+export async function startTemporaryBackend(spec: ServerSpec, keeper: Keeper): Promise<Backend> {
+  const { address, datadir, replica, launch } = await install(spec, keeper);
   let server = await launch({ user: 'root', password: '' }, async (query) => {
     for (const { user } of [ADMINISTRATOR, SERVICE_ACCOUNT]) await createUser(query, user);
   });
@@ -127,6 +150,7 @@ export async function startTemporaryBackend({ settings, users }: ServerSpec, kee
     return {
       ...version,
       address,
+      replica,
       administrator: ADMINISTRATOR,
       serviceAccount: SERVICE_ACCOUNT,
       prefix: null,
@@ -143,10 +167,11 @@ export async function startTemporaryBackend({ settings, users }: ServerSpec, kee
         await dropDatabases(query, (name) => !systemDatabases.includes(name));
         for (const removal of await listRemovals(query, version.isMariadb)) if (!kept.includes(removal)) await query(removal);
         knownUsers.clear();
-        for (const name of users) await createUser(query, name);
+        for (const name of spec.users) await createUser(query, name);
       },
       async save(query, folder): Promise<boolean> {
         if ((await describeVolatileState(query)) !== firstState) return false;
+        await replica?.stop();
         // The connection may end before the answer.
         await query('SHUTDOWN').catch((error: { readonly fatal?: boolean }) => error.fatal || Promise.reject(error));
         await awaitShutdown(version.label, server);
@@ -155,12 +180,13 @@ export async function startTemporaryBackend({ settings, users }: ServerSpec, kee
         return isSaved;
       },
       async load(folder): Promise<void> {
+        await replica?.stop();
         await server.stop();
         await loadFolder(keeper, folder, datadir);
         server = await launch(ADMINISTRATOR, readVersion);
         knownUsers.clear();
       },
-      leave: async () => {},
+      leave: async () => replica?.close(),
     };
   });
 }
