@@ -79,8 +79,6 @@ export interface Stage {
     restart(): Promise<void>;
     /** Shows the files of that instance, and hides what the others have written. Resolves with the paths that this changes. */
     useDiskOf(instance: number): Promise<readonly string[]>;
-    /** Catches the replicas up and holds their replication, or ends that hold. */
-    holdReplication(isHeld: boolean): Promise<void>;
   };
   /** Present with the ability `start`. */
   readonly starts?: {

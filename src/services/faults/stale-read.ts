@@ -58,24 +58,15 @@ export const staleRead: CallFault<ReplaySchedule> = {
   async run(stage, calls, schedule) {
     const [answers, [at = 0], { lagMs }] = [[] as Answer[], schedule.at, stage.timing];
     const lagging = callsUnderLag(calls, schedule, at);
-    let [isLagging, endMs] = [false, Number.POSITIVE_INFINITY];
-    const setLag = async (lags: boolean): Promise<void> => {
-      if (lags !== isLagging && !schedule.isReference) await stage.replays?.holdReplication(lags);
-      isLagging = lags;
-    };
+    let endMs = Number.POSITIVE_INFINITY;
     for (const call of calls) {
-      // A client that stays on the primary for a while may leave it after that time, so the lag must be over by then.
-      await setLag(call.id === at || (isLagging && lagging.includes(call) && (call === lagging[0] || stage.nowMs < endMs)));
-      const answer = sendCall(stage, call);
-      // The request may wait until the replica has caught up.
-      if (isLagging && !(await stage.until(() => stage.callerOf(call.id).answer !== null, lagMs))) await setLag(false);
-      answers.push(await answer);
+      if (call.id === at && !schedule.isReference) await stage.delayReplication(lagMs);
+      // A sleep ends the lag. A client that stays on the primary for a while may leave it after that time, so the lag must be over by then.
+      if (lagging.indexOf(call) > 0 && stage.nowMs > endMs) await stage.sleep(0);
+      answers.push(await sendCall(stage, call));
       if (call.id === at) endMs = stage.nowMs + lagMs;
-      if (call.id !== at && !lagging.includes(call)) await settleAfter(stage, call, schedule);
-      if (call !== lagging.at(-1)) continue;
-      await setLag(false);
-      await settleAfter(stage, calls.find(({ id }) => id === at) as OperationCall, schedule);
-      await settleAfter(stage, call, schedule);
+      if (call === lagging.at(-1)) await settleAfter(stage, changeOf({ calls, schedule }) as OperationCall, schedule);
+      if (call.id !== at && !lagging.slice(0, -1).includes(call)) await settleAfter(stage, call, schedule);
     }
     return { answers, hit: null, heldMs: 0, wasBlocked: false };
   },

@@ -66,7 +66,8 @@ export function impactOf(survey: Survey, conflict: Conflict): Impact {
   if (needsEmptyTable(survey, conflict, objection.difference)) return 'empty-table';
   if (hasExtraSuccess(objection) && conflict.cycle?.opening.from.step.aggregate !== undefined) return 'amount';
   if (isOnlyInLog(survey, conflict, damaged)) return 'log';
-  if (cacheRaceOf(objection)?.name === 'early-clear') return 'data';
+  const cacheRace = cacheRaceOf(objection);
+  if (cacheRace !== undefined) return cacheRace.name === 'early-clear' ? 'data' : 'other';
   const ambient = survey.starts.recorded?.ambientEffects ?? [];
   const isSideData = ({ fact }: Line): boolean => fact.expires || ambient.some(({ place }) => place === fact.place);
   if (damaged.length > 0 && damaged.every(isSideData)) return 'other';

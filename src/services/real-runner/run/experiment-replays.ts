@@ -43,8 +43,4 @@ export class ExperimentReplays implements NonNullable<Stage['replays']> {
     const [project = ''] = files.projectFolders;
     return paths.map((path) => (path.startsWith(`${project}/`) ? relative(project, path) : path));
   }
-
-  async holdReplication(isHeld: boolean): Promise<void> {
-    void isHeld;
-  }
 }

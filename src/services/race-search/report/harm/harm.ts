@@ -4,6 +4,7 @@ import { type Answer, resultInWords } from '../../../experiments/index.ts';
 import { faultOf } from '../../../faults/index.ts';
 import { describeJob } from '../../../queues/index.ts';
 import type { ServiceStep } from '../../../steps/index.ts';
+import { cacheRaceOf } from '../../causes/cache-races.ts';
 import { answerOf, operationOf, type Trial } from '../../effects/effects.ts';
 import { leavesOf } from '../../effects/values.ts';
 import type { WrongAnswer } from '../../judge/answers.ts';
@@ -140,7 +141,13 @@ function damageOf(objection: Objection): string {
   }
 }
 
+const CACHE_RACES = {
+  'early-clear': 'the key is filled between its clearing and the commit',
+  'late-fill': 'the whole write comes between the read and the fill',
+} as const;
+
 export function harmOf(objection: Objection): string {
-  const circumstance = faultOf(objection.trial.experiment)?.circumstance(objection.trial) ?? circumstanceOf(objection.trial);
+  const cacheRace = cacheRaceOf(objection);
+  const circumstance = faultOf(objection.trial.experiment)?.circumstance(objection.trial) ?? (cacheRace && CACHE_RACES[cacheRace.name]) ?? circumstanceOf(objection.trial);
   return damageOf(objection) + (circumstance === null ? '' : `, when ${circumstance}`) + (objection.remark ?? '');
 }

@@ -1,0 +1,114 @@
+/** What one instance, cache, replica or event knows and another does not: each bug is found with its cause, and each fix passes. */
+import { describe, expect, it } from 'vitest';
+import { whyNoFence } from '../../src/services/real-runner/index.ts';
+import { BANNER, check, LOCAL_LOGIN, namesOf, ordersOn, PLANS, SEEDS, SETTINGS, UPLOADS } from './stale-services.ts';
+
+const quick = true;
+const suite = describe.skipIf(whyNoFence() !== null);
+
+suite('two instances against one', { timeout: 400_000 }, () => {
+  it('an answer that heals goes to review with its duration', async () => {
+    const result = await check(SETTINGS, 'expiring', 'deploy', { quick });
+    expect(namesOf(result)).toEqual([]);
+    expect(result.review).toMatchObject([{ excuse: 'old-answer', harm: expect.stringContaining('for up to 65 s') }]);
+  });
+
+  it('a service that reads its settings for each request passes the whole search', async () => {
+    const result = await check(SETTINGS, 'fixed', 'deploy');
+    expect([result.findings, result.review]).toEqual([[], []]);
+    expect(result.places?.map(({ kind }) => kind)).toEqual(expect.arrayContaining(['instance', 'restart']));
+  });
+
+  it('a restart shows a copy in memory that no write clears', async () => {
+    const { findings } = await check(SETTINGS, 'never-cleared', 'deploy', { quick });
+    expect(findings).toMatchObject([{ name: 'instance:listSettings', cause: { kind: 'state in memory' } }]);
+    expect(findings[0]?.harm).toContain('and still 16 min later');
+  });
+
+  it('`nodes: 1` turns the replays off', async () => {
+    expect(namesOf(await check(SETTINGS, 'never-cleared', 'deploy', { quick, nodes: 1 }))).toEqual([]);
+  });
+
+  it('`only` finds the finding again, and says when it is gone', async () => {
+    const only = 'instance:people';
+    expect((await check(SETTINGS, 'bug', 'deploy', { only })).asked).toEqual({ name: only, isFound: true });
+    expect((await check(SETTINGS, 'fixed', 'deploy', { only })).gone?.name).toBe(only);
+  });
+
+  it('an upload is missing on the disk of the other instance', async () => {
+    const { findings } = await check(UPLOADS, 'bug', 'deploy', { quick });
+    expect(findings).toMatchObject([{ kind: 'instance', cause: { kind: 'file on one disk', explanation: expect.stringContaining('upload-1') } }]);
+    expect(namesOf(await check(UPLOADS, 'fixed', 'deploy', { quick }))).toEqual([]);
+  });
+
+  it('a login in memory gives one line about sticky sessions, and no finding', async () => {
+    const result = await check(LOCAL_LOGIN, 'bug', 'deploy', { quick });
+    expect(namesOf(result)).toEqual([]);
+    expect(result.notTested.filter((line) => line.includes('sticky sessions'))).toHaveLength(1);
+  });
+});
+
+suite('a recorded request that fills a cache', { timeout: 400_000 }, () => {
+  const [early, late] = ['early-clear', 'late-fill'].map((race) => `race:banner+getBanner:banner:${race}`);
+
+  it('races with the writer, and the narrower race has another name', async () => {
+    expect(namesOf(await check(BANNER, 'early', 'database-restart', { quick }))).toEqual([early, late]);
+    expect(namesOf(await check(BANNER, 'late', 'database-restart', { quick }))).toEqual([late]);
+  });
+
+  it('the usual fix ends the wider race', async () => {
+    expect((await check(BANNER, 'late', 'database-restart', { only: early })).gone?.name).toBe(early);
+  });
+
+  it('a versioned key passes the whole search', async () => {
+    expect(namesOf(await check(BANNER, 'versioned', 'database-restart'))).toEqual([]);
+  });
+
+  it('an entry that no writer clears is found', async () => {
+    const { findings } = await check(BANNER, 'never', 'database-restart', { quick });
+    expect(findings).toMatchObject([{ kind: 'cache', harm: expect.stringContaining('text = "Open" instead of "Closed"') }]);
+  });
+});
+
+suite('recorded webhooks', { timeout: 400_000 }, () => {
+  it('come in reverse order, and the report says what was taken for a webhook', async () => {
+    const { findings, notes } = await check(PLANS, 'bug', 'reorder');
+    expect(findings).toMatchObject([{ name: 'order:billing:plans', cause: { kind: 'events out of order' } }]);
+    expect(notes.join()).toContain('POST /billing was taken for a webhook because of its fields id and type');
+  });
+
+  it('come twice', async () => {
+    expect(namesOf(await check(PLANS, 'repeating', 'reorder'))).toEqual(['redelivery:billing:bonuses']);
+  });
+
+  it.each(['fixed', 'refusing'])('pass with a handler that is %s', async (mode) => {
+    const result = await check(PLANS, mode, 'reorder');
+    expect(namesOf(result)).toEqual([]);
+    expect(result.places?.filter(({ kind }) => kind === 'order')).toMatchObject([{ state: 'tried' }]);
+  });
+});
+
+suite('instances that start together', { timeout: 400_000 }, () => {
+  it.each([
+    ['bug', ['start:roles']],
+    ['migrating', ['start:failure']],
+    ['fixed', []],
+  ])('a start in the mode %s gives %j', async (mode, names) => {
+    const result = await check(SEEDS, mode, 'start-together');
+    expect(namesOf(result)).toEqual(names);
+    expect(result.places?.some(({ kind }) => kind === 'start')).toBe(true);
+  });
+});
+
+suite.each(['postgres', 'mysql'] as const)('a recording with a lagging replica of %s', { timeout: 400_000 }, (store) => {
+  it.each([
+    ['read', ['replica:getOrder']],
+    ['write', ['replica:receipts']],
+    ['pinned', []],
+    ['waiting', []],
+  ])('the mode %s gives %j', async (mode, names) => {
+    const result = await check(ordersOn(store), mode, 'replica-lag', { only: 'replica' });
+    expect(namesOf(result)).toEqual(names);
+    expect(result.asked?.isFound ?? names.length > 0).toBe(names.length > 0);
+  });
+});
