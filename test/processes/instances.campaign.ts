@@ -37,7 +37,9 @@ suite('two instances against one', { timeout: 400_000 }, () => {
 
   it('an upload is missing on the disk of the other instance', async () => {
     const { findings } = await check(UPLOADS, 'bug', 'deploy', { quick });
-    expect(findings).toMatchObject([{ kind: 'instance', cause: { kind: 'file on one disk', explanation: expect.stringContaining('upload-1') } }]);
+    expect(findings).toMatchObject([
+      { kind: 'instance', cause: { kind: 'file on one disk', explanation: expect.stringContaining('upload-1') } },
+    ]);
     expect(namesOf(await check(UPLOADS, 'fixed', 'deploy', { quick }))).toEqual([]);
   });
 

@@ -18,7 +18,10 @@ export interface StaleService {
   readonly definition?: { readonly databases?: readonly string[]; readonly replicas?: object };
 }
 
-const serverOf = ({ start = '', routes }: StaleService): string => `const { MODE, DATABASE_URL, DATABASE_REPLICA_URL, REDIS_URL } = process.env;
+const serverOf = ({
+  start = '',
+  routes,
+}: StaleService): string => `const { MODE, DATABASE_URL, DATABASE_REPLICA_URL, REDIS_URL } = process.env;
 const open = (url) => url.startsWith('mysql') ? ${requireOf('mysql2/promise')}.createPool(url) : new (${requireOf('pg')}.Pool)({ connectionString: url }).on('error', () => {});
 const queryOn = (pool) => async (text, values) => {
   const result = await pool.query(DATABASE_URL.startsWith('mysql') ? text.replace(/\\$\\d/g, '?') : text, values);
@@ -49,7 +52,11 @@ async function send(path, body, headers) {
 /** Records the service in one mode, and searches that recording with these entries of `faults`. */
 export async function check(service: StaleService, mode: string, faults: string, options: Partial<SearchOptions & { nodes: number }> = {}) {
   const definition = { entry: './server.cjs', databases: ['postgres'], setup: './schema.sql', env: { MODE: mode }, ...service.definition };
-  const files = { 'server.cjs': serverOf(service), 'schema.sql': service.schema, 'program.mjs': `export default ${JSON.stringify(definition)};` };
+  const files = {
+    'server.cjs': serverOf(service),
+    'schema.sql': service.schema,
+    'program.mjs': `export default ${JSON.stringify(definition)};`,
+  };
   const folder = writeProject(files);
   writeFileSync(join(folder, 'client.mjs'), `#!${process.execPath}\n${CLIENT}\n${service.client}`, { mode: 0o755 });
   expect((await commandIn(folder).lightcone('record ./program.mjs --run ./client.mjs')).out).toContain('Saved');
@@ -62,7 +69,8 @@ export async function check(service: StaleService, mode: string, faults: string,
 export const namesOf = ({ findings }: RealResult): readonly string[] => findings.map(({ name }) => name).sort();
 
 export const SETTINGS: StaleService = {
-  schema: 'CREATE TABLE settings (days int); INSERT INTO settings VALUES (25); CREATE TABLE people (id serial PRIMARY KEY, name text, days int);',
+  schema:
+    'CREATE TABLE settings (days int); INSERT INTO settings VALUES (25); CREATE TABLE people (id serial PRIMARY KEY, name text, days int);',
   start: `let known;
 const load = async () => ({ days: (await sql('SELECT days FROM settings'))[0].days, at: Date.now() });
 const cached = async () => (known = known && MODE !== 'fixed' && (MODE !== 'expiring' || Date.now() - known.at < 60000) ? known : await load()).days;`,

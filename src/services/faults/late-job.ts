@@ -12,7 +12,7 @@ import {
   signaturesOf,
   type Work,
 } from '../experiments/index.ts';
-import { hasEffect, type ServiceStep } from '../steps/index.ts';
+import { type Aim, hasEffect, type ServiceStep } from '../steps/index.ts';
 import type { CallFault, FaultSearch, OperationProfile, Trial } from './fault.ts';
 import { serviceOf } from './periodic-jobs.ts';
 
@@ -23,12 +23,14 @@ const MOST_NEXT_OPERATIONS = 8;
 type Delay = Omit<LateJobSchedule, 'kind'>;
 
 /** Holds the step before it reaches the server. Its result is still unknown then, so the signature assumes a non-empty result. */
-function holdBefore(job: string, path: readonly ServiceStep[], step: ServiceStep): Delay {
+export function aimBefore(path: readonly ServiceStep[], step: ServiceStep): Aim {
   const { statement = '' } = step;
   const { signature } = signaturesOf(serviceOf(step), { statement, isEmpty: false }, true);
   const occurrence = path.slice(0, path.indexOf(step)).filter((each) => each.signature === signature).length;
-  return { job, aim: { signature, occurrence, isBefore: true } };
+  return { signature, occurrence, isBefore: true };
 }
+
+const holdBefore = (job: string, path: readonly ServiceStep[], step: ServiceStep): Delay => ({ job, aim: aimBefore(path, step) });
 
 /** Returns the steps before which the job holds no lock, because no open transaction has run a statement yet. */
 function unlockedStepsOf(job: string, path: readonly ServiceStep[]): readonly ServiceStep[] {

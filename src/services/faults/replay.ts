@@ -22,7 +22,8 @@ export interface ReplayFault extends Pick<CallFault<ReplaySchedule>, 'askedBy' |
 }
 
 /** The disturbed change. */
-export const changeOf = ({ calls, schedule }: Pick<Replay, 'calls' | 'schedule'>): OperationCall | undefined => calls.find(({ id }) => id === schedule.at.at(-1));
+export const changeOf = ({ calls, schedule }: Pick<Replay, 'calls' | 'schedule'>): OperationCall | undefined =>
+  calls.find(({ id }) => id === schedule.at.at(-1));
 
 export const stepsOfCall = ({ outcome }: Trial, id: number): readonly ServiceStep[] => outcome.steps.filter(({ call }) => call === `${id}`);
 

@@ -1,20 +1,18 @@
 /** Two instances start on an empty database. The first is held between a check and its write, while the second migrates and seeds. */
 import type { Outcome, StartSchedule } from '../experiments/index.ts';
-import type { ServiceStep } from '../steps/index.ts';
+import { changesDatabase, type ServiceStep } from '../steps/index.ts';
 import type { CallFault } from './fault.ts';
+import { aimBefore } from './late-job.ts';
 
 const MOST_HOLDS = 5;
 
-const isWrite = ({ kind, writes }: ServiceStep): boolean => kind !== 'commit' && kind !== 'call' && writes.length > 0;
 const inserts = ({ accesses }: ServiceStep): boolean => accesses.some(({ action }) => action === 'insert');
 
-/** The last read before each write. Those before inserts come first, after the very first check. */
-function checksIn(path: readonly ServiceStep[]): readonly ServiceStep[] {
-  const readBefore = (write: ServiceStep): ServiceStep | undefined =>
-    path.slice(0, path.indexOf(write)).findLast(({ kind }) => kind === 'read');
-  const [first, ...later] = path.filter((step) => isWrite(step) && readBefore(step) !== undefined);
-  const writes = first === undefined ? [] : [first, ...later.filter(inserts).reverse(), ...later];
-  return [...new Set(writes.flatMap((write) => readBefore(write) ?? []))];
+/** The writes that follow a check: the first of them, then the inserts, then the others. A look at the catalog is a check, but no step. */
+function checkedWritesIn(path: readonly ServiceStep[]): readonly ServiceStep[] {
+  const steps = path.filter((step) => step.kind === 'read' || (changesDatabase(step) && !/\bIF (NOT )?EXISTS\b/i.test(step.text)));
+  const [first, ...later] = steps.filter((step, i) => step.kind !== 'read' && (i === 0 || steps[i - 1]?.kind === 'read'));
+  return first === undefined ? [] : [...new Set([first, ...later.filter(inserts).reverse(), ...later])];
 }
 
 export const startTogether: CallFault<StartSchedule> = {
@@ -29,11 +27,11 @@ export const startTogether: CallFault<StartSchedule> = {
     if (search.replays.isQuick) return;
     const experiment = { ...search.replays.experiment, calls: [], schedule: { kind: 'start' } as const };
     const steps = search.stepsOf(yield* search.run(experiment));
-    const checks = checksIn(steps.filter(({ node }) => node === steps[0]?.node));
+    const checks = checkedWritesIn(steps.filter(({ node }) => node === steps[0]?.node));
     if (checks.length > MOST_HOLDS)
       search.addLimit(`a second start during ${checks.length - MOST_HOLDS} of the first start's ${checks.length} checks`);
-    for (const { signature, occurrence } of checks.slice(0, MOST_HOLDS))
-      yield* search.attempt({ ...experiment, schedule: { kind: 'start', aim: { signature, occurrence } } });
+    for (const step of checks.slice(0, MOST_HOLDS))
+      yield* search.attempt({ ...experiment, schedule: { kind: 'start', aim: aimBefore(steps, step) } });
   },
   async run(stage, _, { aim }) {
     const [starts, { slackMs, longestHoldMs }] = [stage.starts as NonNullable<typeof stage.starts>, stage.timing];
@@ -72,17 +70,17 @@ export const startTogether: CallFault<StartSchedule> = {
     return oracle.fail(reference, { name: 'start', place: table ?? 'failure', summary: harm, harm });
   },
   diagnose(_, { outcome: { steps, hit } }) {
-    const later = steps.slice(steps.findIndex(({ signature }) => signature === hit?.step.signature) + 1).filter(isWrite);
-    const [own, others] = [true, false].map((isOwn) => later.filter(({ node }) => (node === hit?.step.node) === isOwn));
-    const harmful = own?.find(({ errorCode }) => errorCode !== undefined) ?? own?.find(inserts) ?? own?.[0];
-    const rival = others?.find(({ statement }) => statement === harmful?.statement) ?? others?.[0];
-    return { kind: 'concurrent start', first: hit?.step, rival, harmful };
+    const isHeld = ({ idleSignature }: ServiceStep): boolean => idleSignature === hit?.step.idleSignature;
+    const own = steps.filter(({ node }) => node === hit?.step.node);
+    const harmful = own.find((step) => isHeld(step) && step.atUs > (steps.find(({ isDuringHold }) => isDuringHold)?.atUs ?? 0));
+    const first = own.slice(0, own.indexOf(harmful as ServiceStep)).findLast(({ kind }) => kind === 'read');
+    return { kind: 'concurrent start', first, rival: steps.find((step) => step.isDuringHold && isHeld(step)), harmful };
   },
   circumstance: () => 'two instances start together on an empty database',
   describe: ({ outcome: { hit } }) => ({
     sides: ['one start after the other', 'together'],
     reference: 'one start after the other',
-    events: [`The first instance waits for the answer to ${hit?.step.text}, while the second instance starts.`],
+    events: [`The first instance waits before ${hit?.step.text}, while the second instance starts.`],
     answers: 'No request is in flight.',
   }),
 };

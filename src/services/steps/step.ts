@@ -138,5 +138,9 @@ export interface ServiceStep extends Aim, StatementTraits {
 export const hasEffect = ({ kind, writes, isEmpty, hasChangedNothing }: ServiceStep): boolean =>
   kind !== 'commit' && writes.length > 0 && !isEmpty && hasChangedNothing !== true;
 
+/** Whether the step has changed a database's rows or its schema. */
+export const changesDatabase = (step: ServiceStep): boolean =>
+  (step.kind !== 'call' && step.kind !== 'commit' && step.writes.length > 0) || /^(CREATE|ALTER|DROP)$/.test(step.verb ?? '');
+
 /** Returns the peer of a name in `reads` or `writes`. */
 export const peerOf = (data: string): string => data.split(' ', 1)[0] as string;

@@ -78,7 +78,7 @@ function explain({ kind, party, other, first, rival: change, harmful, subjects, 
     'state in memory': `${operation} depends on the memory of its process. Either a change is stored nowhere else, or a copy in memory is not refreshed after a change.`,
     'cache not cleared': `A request has cached what it read from ${earlier}. ${other.operation} changes that data but leaves the entry, so ${operation} uses the old value.`,
     'replica behind': `${other.operation} writes ${earlier} to the primary, and ${operation} reads from a replica that does not have the write yet.`,
-    'concurrent start': `Both instances check ${earlier} before either has written, so both migrate or seed.`,
+    'concurrent start': `Each instance checks ${first ? earlier : 'the schema'} before the other has written, so both migrate or seed.`,
     'events out of order': `The handler applies events in the order of their arrival, although ${operation} is older than ${other.operation}.`,
   };
   const watch = party.path.find(({ peer, kind, writes }) => hasKeys(peer) && kind === 'lock' && writes.length === 0);

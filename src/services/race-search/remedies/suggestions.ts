@@ -286,9 +286,9 @@ const SUGGESTIONS: { readonly [kind in RaceKind]: (terms: Terms) => Suggestion }
       ? `After a client's write, keep its reads on the primary for some seconds, or let ${party.operation} wait for the log position of that write.`
       : `Send ${mention(rival)} to the primary, because ${mention(harmful)} depends on its result.`,
   ],
-  'concurrent start': ({ earlier }) => [
+  'concurrent start': ({ first, earlier }) => [
     'lock',
-    `Migrate and seed in one step before the instances start. Or take a lock in the database before ${earlier}, and keep it until the end.`,
+    `Migrate and seed in one step before the instances start. Or take a lock in the database before ${first ? earlier : 'the first check'}, and keep it until the end.`,
   ],
   'events out of order': ({ later }) => [
     'event-version',

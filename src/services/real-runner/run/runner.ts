@@ -17,6 +17,8 @@ import {
   type Work,
 } from '../../experiments/index.ts';
 import type { LearntQueues } from '../../queues/index.ts';
+import { changesDatabase } from '../../steps/index.ts';
+import { hasRows } from '../../stores/index.ts';
 import type { LearntRoutine } from '../network/routine.ts';
 import type { Instance } from './instance.ts';
 import { complaintIn } from './output.ts';
@@ -118,7 +120,8 @@ export class RealRunner implements Runner {
     this.hasSeveralInstances = new Set(deployment.instances.map(({ service }) => service)).size < deployment.instances.length;
     if (deployment.replication) this.#programAbilities.push('lag');
     if (!program.runsTests) this.#programAbilities.push('replay');
-    if (!program.runsTests && this.frontCount > 1 && deployment.fronts[0]?.backgroundWrites.size) this.#programAbilities.push('start');
+    const migrates = deployment.tap.control.steps.some((step) => step.isBackground && hasRows(step.peer) && changesDatabase(step));
+    if (!program.runsTests && this.frontCount > 1 && migrates) this.#programAbilities.push('start');
     const { observations } = this;
     const hasWorkers = deployment.instances.some(({ endpoint }) => endpoint === null);
     this.timing = {
