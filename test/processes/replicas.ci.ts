@@ -83,20 +83,24 @@ describe.skipIf(whyNoFence() !== null).each(['postgres', 'mysql'] as const)('a r
   it('a search finds a stale read and a lost update, and passes a wait for the log position and a read from the primary', async () => {
     const more = { replicas: { [kind]: 1 }, nodes: 1 };
     const program = programOf(kind, ['stale', 'waiting', 'sticky', 'buy'], more, 'process.env.DATABASE_REPLICA_URL');
-    const { findings, gaps } = await search(program, { interruptions: ['lag'] });
+    const { findings, gaps } = await search(program, { interruptions: ['lag'], reduction: 'strongest' });
     expect([findings.map(({ name, cause }) => `${name}: ${cause?.kind}`).sort(), gaps]).toEqual([
       ['error:stale: stale replica', 'race:buy+buy:stock: lost update'],
       [],
     ]);
   });
 
-  it('a host in a settings file leads to the replica, which refuses writes, can be held, and follows restores and resets', async () => {
+  it('a host in a settings file leads to the replica, which refuses writes, can be held, and outlasts skipped time, restores and resets', async () => {
     const files = { 'config/database.yml': `primary:\n  host: db\nreplica:\n  host: db2\n` };
     const { session, ask } = await open(
       programOf(kind, ['stale'], { nodes: 1 }, "process.env.DATABASE_URL.replace('127.0.0.1', 'db2')", files),
     );
     const { replication } = session.deployment;
     await replication?.hold();
+    session.waiting.skipsTime = true;
+    await session.waiting.sleep(5 * 60_000, undefined, 'coarse');
+    session.waiting.skipsTime = false;
+    await session.deployment.clock.setDateBack();
     await ask('sticky');
     expect(await ask('state')).toEqual(UNTOUCHED);
     const waiting = ask('waiting');

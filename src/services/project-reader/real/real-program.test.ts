@@ -66,6 +66,14 @@ describe('the services of a real program', () => {
     expect(services[0]?.command.args.slice(0, 2)).toEqual(['--import', pathToFileURL(join(folder, 'node_modules/tsx/index.js')).href]);
   });
 
+  it('finds the address of a replica in an `env` function, and accepts `replicas` of mysql', () => {
+    const env = () => ({ DB_REPLICA_URL: 'mysql://db/shop' });
+    const routesOf = (more: object) => translate({ command: 'serve', databases: ['mysql'], ...more }).databases[0]?.replica;
+    expect(routesOf({})).toBeUndefined();
+    expect(routesOf({ env })).toMatchObject({ variables: ['DB_REPLICA_URL'] });
+    expect(routesOf({ replicas: { mysql: 2 } })).toMatchObject({ count: 2, hosts: ['mysql-replica', 'mysql-2', 'mysql-3'] });
+  });
+
   it('lists what only the simulator does as not tested', () => {
     const { notTested } = translate({
       command: 'serve',

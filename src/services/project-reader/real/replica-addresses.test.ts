@@ -53,6 +53,10 @@ describe('an address in a variable', () => {
     expect(planOf({ DB_REPLICA_HOST: 'db2', DB_REPLICA_PORT: '5432' }, { isFenced: false }).routes).toBeDefined();
   });
 
+  it('a port variable without a host keeps its value, and its port leads to the replica', () => {
+    expect(planOf({ DB_HOST: 'db', DB_REPLICA_PORT: '5433' }).routes).toEqual({ count: 1, variables: [], hosts: [], ports: [5433] });
+  });
+
   it('the server of --database and MongoDB get no replica', () => {
     const listed = { routes: undefined, notTested: [expect.stringContaining('led to the primary')] };
     expect(planOf({ DATABASE_REPLICA_URL: 'postgres://db2/app' }, {}, 'postgres', 'postgres://own/app')).toEqual(listed);

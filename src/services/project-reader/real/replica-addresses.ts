@@ -64,12 +64,13 @@ function isReplica(setting: Setting, primaries: readonly Setting[]): boolean {
   });
 }
 
-/** Lightcone replaces the address in a variable. An address in a file needs the fence, and a host or a port of its own. */
+/** Lightcone replaces the address in a variable. Any other address needs the fence, and a host or a port of its own. */
 function routesOf(kind: DatabaseName, replicas: readonly Setting[], others: readonly Setting[], isFenced: boolean) {
-  const inFiles = isFenced ? replicas.filter(({ value }) => value === undefined) : [];
-  const byHost = inFiles.filter((each) => hostOf(each) !== '' && others.every((other) => hostOf(other) !== hostOf(each)));
-  const byPort = inFiles.filter(({ port = usualPortOf(kind) }) => port !== usualPortOf(kind) && others.every((each) => each.port !== port));
-  const byVariable = replicas.filter(({ value, missingPort }) => value !== undefined && (isFenced || missingPort === undefined));
+  // The replica differs from its primary in the host within the fence, and in the port without it.
+  const byVariable = replicas.filter(({ value, host, missingPort }) => value && (isFenced ? host : !missingPort));
+  const fixed = isFenced ? replicas.filter((each) => !byVariable.includes(each)) : [];
+  const byHost = fixed.filter((each) => hostOf(each) !== '' && others.every((other) => hostOf(other) !== hostOf(each)));
+  const byPort = fixed.filter(({ port = usualPortOf(kind) }) => port !== usualPortOf(kind) && others.every((each) => each.port !== port));
   const routes = {
     variables: byVariable.map(({ name }) => name),
     hosts: byHost.map(hostOf),
