@@ -35,7 +35,7 @@ import { environmentAt, inheritedVariables } from './environment.ts';
 import { findIssuers } from './issuers.ts';
 import { nodeCommand } from './node-command.ts';
 import { describeUnguarded, describeUnreplaced, mongodbLogin, readOwnSettings, routesTo } from './own-settings.ts';
-import { MAYBE_REPLICA, planReplica } from './replica-addresses.ts';
+import { MAYBE_REPLICA, withReplicas } from './replica-addresses.ts';
 import { serverUrlsOf } from './server-urls.ts';
 import { findOwnSqliteFiles, findSqliteFiles } from './sqlite-files.ts';
 import { usualPortOfService } from './usual-port.ts';
@@ -294,15 +294,9 @@ export function realProgramOf(definition: unknown, source: string, base: URL, op
   const sqliteFiles = isFenced && hasMainDatabase(databases) ? [] : findSqliteFiles(folders, { ...loaded, ...variables });
   const reserved = [...RESERVED_PORTS, ...[...checkedHosts, ...services].flatMap(({ port }) => port ?? [])];
 
-  const primaries = databasesOf(program, addresses, { ...loaded, ...variables }, reserved, serverUrlsOf(databaseUrls, databases, source));
-  const replicaSources = {
-    ...program,
-    ...settings,
-    variables: { ...loaded, ...variables, ...computedReplicaVariables(program, services) },
-    isFenced,
-  };
-  const replicas = primaries.map((database) => planReplica(database, replicaSources));
-  const servers = primaries.map((database, i) => ({ ...database, replica: replicas[i]?.routes }));
+  const [all, computed] = [{ ...loaded, ...variables }, computedReplicaVariables(program, services)];
+  const primaries = databasesOf(program, addresses, all, reserved, serverUrlsOf(databaseUrls, databases, source));
+  const { servers, notTested } = withReplicas(primaries, { ...program, ...settings, variables: { ...all, ...computed }, isFenced });
 
   const sources = { databases, servers, inherited, loaded, copied: copy?.variables };
   const launchOf: LaunchOf = ({ start, env: own }, command, env) => ({
@@ -325,7 +319,7 @@ export function realProgramOf(definition: unknown, source: string, base: URL, op
     setup: [...loadStepsOf(servers, copy), ...setupOf(program, services[0] as Service, launchOf, source)],
     sqliteFiles,
     faults: given.faults,
-    notTested: [...simulatedOnly(program), ...instances.notTested, ...replicas.flatMap(({ notTested }) => notTested)],
+    notTested: [...simulatedOnly(program), ...instances.notTested, ...notTested],
     forSqlite: shrinks ? () => realProgramOf(definition, source, base, { ...options, usesSqlite: true }) : undefined,
     scalableWorkers: scalable.map(({ name }) => name),
     unreplaced: isFenced

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import type { Variables } from '../../definition/index.ts';
-import { parseConfiguration } from '../../server-addresses/config-files.ts';
+import { parseConfiguration } from '../../server-addresses/index.ts';
 import type { DatabaseName } from '../../stores/index.ts';
 import { planReplica, type ReplicaSources } from './replica-addresses.ts';
 

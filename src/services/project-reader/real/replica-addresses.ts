@@ -110,3 +110,9 @@ export function planReplica({ kind, serverUrl }: Pick<RealDatabase, 'kind' | 'se
     notTested: [`\`replicas\` of ${kind}: fail-over (real processes get one replica, which only lags)`, ...notTested],
   };
 }
+
+export function withReplicas(primaries: readonly RealDatabase[], sources: ReplicaSources) {
+  const plans = primaries.map((database) => planReplica(database, sources));
+  const servers = primaries.map((database, i): RealDatabase => ({ ...database, replica: plans[i]?.routes }));
+  return { servers, notTested: plans.flatMap(({ notTested }) => notTested) };
+}

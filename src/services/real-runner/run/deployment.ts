@@ -168,7 +168,7 @@ export class Deployment {
     const fenced = { ...keeper, serverFence: this.#serverFence };
     const opening = program.databases.map(async (database) => {
       const open = await STORES[database.kind].loadServer();
-      this.servers.set(database.kind, await open(database, fenced));
+      this.servers.set(database.kind, await open({ ...database, hasReplica: database.replica !== undefined }, fenced));
     });
     // Nothing may still be starting when the search is closed.
     const results = await Promise.allSettled([serverLayer, ...opening, this.#openInstances(folder)]);

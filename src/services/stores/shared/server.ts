@@ -44,8 +44,8 @@ export interface ServerSpec {
   readonly passwords?: readonly string[] | undefined;
   /** From `--database`: Lightcone makes a database of its own on that server, and starts no temporary one. */
   readonly serverUrl?: string | undefined;
-  /** Present if the temporary server gets a read replica. */
-  readonly replica?: object | undefined;
+  /** PostgreSQL and MySQL only: the temporary server gets a read replica. */
+  readonly hasReplica?: boolean;
 }
 
 /**

@@ -72,7 +72,7 @@ interface Installation {
   launch(account: Account, firstWork: (query: Query) => Promise<unknown>): Promise<KeptProcess>;
 }
 
-async function install({ settings, replica: wantsReplica }: ServerSpec, keeper: Keeper): Promise<Installation> {
+async function install({ settings, hasReplica }: ServerSpec, keeper: Keeper): Promise<Installation> {
   const { binary: file, label } = requireServer(mysqlProgram, 'name a server with --database URL');
   const [title = '', isMariadb] = [label.split(' ')[0], label.startsWith('MariaDB')];
   const cwd = createServerFolder(keeper, 'mysql');
@@ -93,7 +93,7 @@ async function install({ settings, replica: wantsReplica }: ServerSpec, keeper: 
   const args = argumentsIn(cwd);
   if (isMariadb) await runServerTool(keeper, title, { file, args: [...args, '--bootstrap'], cwd }, { input: readBootstrap(file) });
   else await runServerTool(keeper, title, { file, args: [...args, '--initialize-insecure'], cwd });
-  const logging = isMariadb ? BINLOG_SETTINGS : { ...MYSQL_BINLOG_SETTINGS, ...(wantsReplica && MYSQL_GTID_SETTINGS) };
+  const logging = isMariadb ? BINLOG_SETTINGS : { ...MYSQL_BINLOG_SETTINGS, ...(hasReplica && MYSQL_GTID_SETTINGS) };
   const launchIn = (
     folder: string,
     more: Settings,
@@ -104,7 +104,7 @@ async function install({ settings, replica: wantsReplica }: ServerSpec, keeper: 
     return startServer(keeper, title, command, () => withConnection({ socketPath: socketIn(folder) }, account, firstWork));
   };
   const primary = { folder: cwd, isMariadb, administrator: ADMINISTRATOR, serviceAccount: SERVICE_ACCOUNT, launchIn };
-  const replica = wantsReplica && new MysqlReplica(keeper, primary);
+  const replica = hasReplica ? new MysqlReplica(keeper, primary) : undefined;
   const launch: Installation['launch'] = (account, firstWork) => {
     const launchPrimary = (): Promise<KeptProcess> => launchIn(cwd, {}, account, firstWork);
     return replica?.startAs(account, launchPrimary) ?? launchPrimary();

@@ -40,7 +40,7 @@ function settingsArguments(database: ServerSpec, folder: string, more: ServerSpe
   const settings = {
     ...DEFAULT_SETTINGS,
     ...database.settings,
-    ...(database.replica && REPLICATION_SETTINGS),
+    ...(database.hasReplica && REPLICATION_SETTINGS),
     ...more,
     listen_addresses: '',
     port: POSTGRES_PORT,
@@ -51,23 +51,25 @@ function settingsArguments(database: ServerSpec, folder: string, more: ServerSpe
   return Object.entries(settings).flatMap(([name, value]) => ['-c', `${name}=${value}`]);
 }
 
+/** A lasting session would be in the way of DROP DATABASE, or of CREATE DATABASE with its database as the template. */
+const administerIn = <T>(folder: string, work: (client: Client) => Promise<T>): Promise<T> =>
+  withSession({ host: folder, port: POSTGRES_PORT, ssl: false, ...ADMINISTRATOR, database: 'template1' }, work);
+
+const probe = (folder: string): Promise<void> => administerIn(folder, async () => {});
+
 export async function openTemporaryCluster(database: ServerSpec, keeper: Keeper): Promise<Cluster> {
   const { binary, label } = requireServer(postgresProgram, 'name a running server with --database URL');
   const folder = createServerFolder(keeper, 'postgres');
   const data = join(folder, 'data');
   const address = { host: folder, port: POSTGRES_PORT, ssl: false };
+  const administer = <T>(work: (client: Client) => Promise<T>): Promise<T> => administerIn(folder, work);
 
-  /** A lasting session would be in the way of DROP DATABASE, or of CREATE DATABASE with its database as the template. */
-  const administer = <T>(work: (client: Client) => Promise<T>, host = folder): Promise<T> =>
-    withSession({ ...address, host, ...ADMINISTRATOR, database: 'template1' }, work);
-
-  // On SIGQUIT the server ends its children, which have sessions of their own, and removes its System V segment.
   const launchIn = (cwd: string, settings: ServerSpec['settings'] = {}): Promise<KeptProcess> => {
-    const args = ['-D', join(cwd, 'data'), ...settingsArguments(database, cwd, settings)];
-    const probe = (): Promise<void> => administer(async () => {}, cwd);
-    return startServer(keeper, postgresProgram.title, { file: binary, args, cwd }, probe, { signal: 'SIGQUIT', env: { PGHOST: cwd } });
+    const command = { file: binary, args: ['-D', join(cwd, 'data'), ...settingsArguments(database, cwd, settings)], cwd };
+    // On SIGQUIT the server ends its children, which have sessions of their own, and removes its System V segment.
+    return startServer(keeper, postgresProgram.title, command, () => probe(cwd), { signal: 'SIGQUIT', env: { PGHOST: cwd } });
   };
-  const replica = database.replica && new Standby(keeper, folder, launchIn);
+  const replica = database.hasReplica ? new Standby(keeper, folder, launchIn) : undefined;
   const launch = (): Promise<KeptProcess> => replica?.startWith(data, () => launchIn(folder)) ?? launchIn(folder);
   let server = await startOnEmptyCluster(keeper, binary, data, launch);
 
