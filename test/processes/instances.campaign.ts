@@ -68,14 +68,14 @@ suite('a recorded request that fills a cache', { timeout: 400_000 }, () => {
 
   it('an entry that no writer clears is found', async () => {
     const { findings } = await check(BANNER, 'never', 'database-restart', { quick });
-    expect(findings).toMatchObject([{ kind: 'cache', harm: expect.stringContaining('text = "Open" instead of "Closed"') }]);
+    expect(findings).toMatchObject([{ kind: 'stale-cache', harm: expect.stringContaining('text = "Open" instead of "Closed"') }]);
   });
 });
 
 suite('recorded webhooks', { timeout: 400_000 }, () => {
   it('come in reverse order, and the report says what was taken for a webhook', async () => {
     const { findings, notes } = await check(PLANS, 'bug', 'reorder');
-    expect(findings).toMatchObject([{ name: 'order:billing:plans', cause: { kind: 'events out of order' } }]);
+    expect(findings).toMatchObject([{ name: 'event-order:billing:plans', cause: { kind: 'events out of order' } }]);
     expect(notes.join()).toContain('POST /billing was taken for a webhook because of its fields id and type');
   });
 

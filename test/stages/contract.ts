@@ -326,6 +326,28 @@ const ABILITIES: { readonly [ability in Ability]: Tests } = {
       expect(outcome.redelivery?.repeated).toEqual({ request: 0, statuses: [200] });
     },
   },
+  replay: {
+    async 'the calls run in turn on new processes, and a restart empties the memory'(runner) {
+      const attemptsAfter = async (at: number[]) => {
+        const { answers } = await run(runner, ['countAttempts', 'countAttempts'], {
+          kind: 'replay',
+          fault: 'restart',
+          changes: [1, 2],
+          at,
+        });
+        return answers[1]?.body;
+      };
+      expect(await attemptsAfter([])).toEqual(['attempt 1', 'attempt 2']);
+      expect(await attemptsAfter([1])).toEqual(['attempt 1', 'attempt 1']);
+    },
+  },
+  start: {
+    async 'the instances start on the result of `setup`, and the next experiment has its usual state'(runner) {
+      const { started } = await run(runner, [], { kind: 'start' });
+      expect(started).toMatchObject({ failure: null, rowCounts: { log: 0, stock: ROW_COUNT } });
+      expect(await logAfter(runner, ['append'], inTurn(1))).toBe('1');
+    },
+  },
   'skip-time': {
     async 'time is skipped, so a timer longer than the timeout of this test fires'(runner) {
       const { changes } = await run(runner, ['remind'], inTurn(1), { settleMs: REMINDER_MS + 1000 });

@@ -54,8 +54,8 @@ export type Ability =
   | 'start'
   | 'skip-time';
 export const REAL_TIME_ABILITIES: readonly Ability[] = ['kill', 'reset', 'fail', 'jobs', 'together', 'slow-rows', 'redelivery'];
-/** The abilities that real processes have only for some programs: with a recording, with a start that writes, and with a replica. */
-export const PROGRAM_ABILITIES: readonly Ability[] = ['replay', 'start', 'lag'];
+/** The abilities that real processes have only for some programs: with a recording, and with a start that writes. */
+export const PROGRAM_ABILITIES: readonly Ability[] = ['replay', 'start'];
 /** The additional abilities of real processes when time can be skipped. */
 export const SKIPPED_TIME_ABILITIES: readonly Ability[] = ['stall', 'timeout', 'periodic'];
 

@@ -23,7 +23,7 @@ const isViewIn = (calls: readonly OperationCall[], id: number): boolean => calls
 export const eviction = replayFault({
   name: 'eviction',
   askedBy: ['database-restart'],
-  findingKind: 'cache',
+  findingKind: 'stale-cache',
   placeKind: 'eviction',
   *cases(search) {
     const reference = search.replays.requests.some(({ fillsCache }) => fillsCache) ? yield* runReference(search) : null;

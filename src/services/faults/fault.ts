@@ -19,7 +19,17 @@ import type {
 import type { ServiceStep } from '../steps/index.ts';
 
 /** The kinds of finding that only faults produce. They are prefixes of finding names, so they must not change. */
-export const faultFindingKinds = ['instance', 'cache', 'replica', 'start', 'retry', 'late', 'redelivery', 'order', 'periodic'] as const;
+export const faultFindingKinds = [
+  'instance',
+  'stale-cache',
+  'replica',
+  'start',
+  'retry',
+  'late',
+  'redelivery',
+  'event-order',
+  'periodic',
+] as const;
 export type FaultCause =
   | 'expired lock'
   | 'stale replica'

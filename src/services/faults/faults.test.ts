@@ -23,6 +23,7 @@ import { redelivery } from './redelivery.ts';
 import { reset } from './reset.ts';
 import { stall } from './stall.ts';
 import { stalledOverlap } from './stalled-overlap.ts';
+import { swap } from './swap.ts';
 import { CALL_FAULTS, FAULTS, faultOf, faultsAskedBy, interruptedJobOf, needsOfExperiment } from './table.ts';
 import { timeout } from './timeout.ts';
 
@@ -73,6 +74,8 @@ function experimentsOf(fault: CallFault, outcome = outcomeOf(), more: Partial<Fa
     groupOf: () => experimentOf(SERIAL),
     groupsBefore: () => [experimentOf(SERIAL, [CALL, { ...CALL, operation: 'cancel', id: 2 }])],
     isWaiting: () => false,
+    webhookOf: () => undefined,
+    replays: {} as FaultSearch['replays'],
     afterAllOperations: () => experimentOf(SERIAL, []),
     run: () => known(outcome),
     stepsOf: ({ steps }) => steps,
@@ -161,7 +164,10 @@ const EXPECTED: { readonly [name: string]: { aims: string[]; circumstance: strin
   },
 };
 
-describe.each(CALL_FAULTS.filter(({ effect, needs }) => effect !== 'waits' && needs.ability !== 'jobs'))('the fault $name', (fault) => {
+const hitsOneCall = (fault: CallFault): boolean =>
+  ['interrupts', 'repeats'].includes(fault.effect) && fault.needs.ability !== 'jobs' && fault !== swap;
+
+describe.each(CALL_FAULTS.filter(hitsOneCall))('the fault $name', (fault) => {
   const expected = EXPECTED[fault.name];
 
   it('targets the steps to which it applies', () => {
@@ -194,6 +200,18 @@ describe.each(CALL_FAULTS.filter(({ effect, needs }) => effect !== 'waits' && ne
     );
     expect(`${kind} at ${harmful?.text}`).toBe(expected?.cause);
   });
+});
+
+it.each([
+  ['about one object with different times', { object: 'plan_1', clocks: { created: '2' } }, 1],
+  ['about another object', { object: 'plan_2', clocks: { created: '2' } }, 0],
+  ['with the same time', { object: 'plan_1', clocks: { created: '1' } }, 0],
+  ['without a time', { object: 'plan_1', clocks: {} }, 0],
+])('two events %s are swapped or left in order', (_, later, count) => {
+  const events = { pay: { object: 'plan_1', clocks: { created: '1' } }, cancel: later };
+  const cancel = { operation: 'cancel', needs: [], data: { reads: [], writes: [] }, hasChoices: false, isReader: false };
+  const webhookOf = (name: string) => ({ sign: 'its route', ...events[name as 'pay'] });
+  expect(experimentsOf(swap, outcomeOf(), { profiles: new Map([['cancel', cancel]]), webhookOf })).toHaveLength(count);
 });
 
 describe('the faults of a job', () => {
@@ -242,6 +260,7 @@ describe('the table', () => {
       'stall',
       'timeout',
       'stalled-overlap',
+      'restart',
       'periodic',
       'periodic-stall',
     ]);

@@ -13,7 +13,7 @@ export const swap: CallFault<SwapSchedule> = {
   askedBy: ['duplicate', 'reorder', 'delay'],
   needs: { ability: 'redelivery', words: 'with events in reverse order' },
   effect: 'repeats',
-  findingKind: 'order',
+  findingKind: 'event-order',
   placeKind: 'order',
   isIn: ({ schedule }) => schedule.kind === 'swap',
   *cases({ profile, profiles, webhookOf, groupsBefore, run, attempt, addLimit }) {

@@ -24,7 +24,7 @@ function describeRequest({ operation, route }: FindingRequest): string {
 }
 
 /** Whether the finding's requests run one after the other. */
-const isSequence = ({ kind }: DescribedFinding): boolean => kind === 'late' || kind === 'order' || isKindOfReplay(kind);
+const isSequence = ({ kind }: DescribedFinding): boolean => kind === 'late' || kind === 'event-order' || isKindOfReplay(kind);
 
 /** Such as `Two requests POST /pay overlap`. Null for a finding of a seed. */
 export function describeRequests(finding: DescribedFinding): string | null {

@@ -1,22 +1,16 @@
 /** Runs the serial comparison in a session, and adds what only real processes know to its result. */
-import { groupBy } from '../../base/core/index.ts';
 import { intersects } from '../dependencies/index.ts';
-import {
-  type Experiment,
-  type Outcome,
-  type RecordedOperation,
-  type RecordedOperations,
-  SKIPPED_TIME_ABILITIES,
-} from '../experiments/index.ts';
-import { FAULTS, repeatsWebhooks } from '../faults/index.ts';
+import { type Experiment, type Outcome, type RecordedOperations, SKIPPED_TIME_ABILITIES } from '../experiments/index.ts';
+import { FAULTS } from '../faults/index.ts';
 import { Comparison, type ComparisonFinding, type ComparisonResult, hasPendingRemedy } from '../race-search/index.ts';
 import { hasEffect } from '../steps/index.ts';
-import { Limits, listed, type ObservedRunner } from './limits.ts';
+import { Limits, type ObservedRunner } from './limits.ts';
 import { compareInSessions } from './parallel/compare-in-sessions.ts';
 import type { RealFinding, RealResult, SearchOptions, TimelineStep } from './results.ts';
 import { RealRunner } from './run/runner.ts';
 import type { Session } from './run/session.ts';
 import { explainMissingLines } from './sources/missing-lines.ts';
+import { withWebhooks } from './webhooks.ts';
 
 /** The time reserved to confirm one finding after a restart, and once more for experiments that are still running. */
 const CONFIRMATION_MS = 3000;
@@ -58,12 +52,9 @@ function describeMissingSkips(
     : { gaps: [], notTested: [withoutSkipping] };
 }
 
-function describeWebhooks(webhooks: readonly RecordedOperation[]): readonly string[] {
-  return Array.from(
-    groupBy(webhooks, ({ request, webhook }) => `${request} was taken for a webhook because of ${webhook?.sign}`),
-    ([route, events]) => `${route}, so its events may come twice and in another order (${listed(events.map(({ name }) => name))})`,
-  );
-}
+/** Only the runs that confirm a finding are traced. A commit often comes from a framework, and has no line in the application. */
+const lacksSourceLines = ({ isUnconfirmed, cause }: ComparisonFinding): boolean =>
+  !isUnconfirmed && cause?.statements.some(({ source, text }) => !source && !/^commit$/i.test(text)) === true;
 
 export async function compare(
   session: Session,
@@ -83,8 +74,7 @@ export async function compare(
     repeats: evidence.repeats ?? { seen: 1, tried: 1 },
     timeline: timelineOf(session, evidence),
   });
-  const webhooks = repeatsWebhooks(options.interruptions) ? (recorded?.operations.filter(({ webhook }) => webhook) ?? []) : [];
-  const atLeastOnce = [...new Set([...program.atLeastOnce, ...webhooks.map(({ name }) => name)])];
+  const { atLeastOnce, notes } = withWebhooks(program.atLeastOnce, recorded, options.interruptions);
   let beforeTrials: RealResult | undefined;
   const resultNow = (): RealResult => {
     const { result } = comparison;
@@ -92,15 +82,13 @@ export async function compare(
     if (beforeTrials !== undefined) return { ...beforeTrials, findings: result.findings.map(withRun), remedyExperiments };
     const { sqliteGaps } = session.fileReview;
     const seesNoData = sqliteGaps.size > 0 && program.databases.length === 0 && !deployment.sqlite.isCompared;
-    // Only the runs that confirm a finding are traced. A commit often comes from a framework, and has no line in the application.
-    const blamed = result.findings.flatMap(({ isUnconfirmed, cause }) => (isUnconfirmed ? [] : (cause?.statements ?? [])));
-    const lacksLines = blamed.some(({ source, text }) => !source && !/^commit$/i.test(text));
+    const lacksLines = result.findings.some(lacksSourceLines);
     const skipping = describeMissingSkips(limits, result, options);
     return {
       ...result,
       notes: [
         ...result.notes,
-        ...describeWebhooks(webhooks),
+        ...notes,
         ...limits.notes,
         ...(lacksLines ? [explainMissingLines(deployment.instances, program.services)] : []),
       ],

@@ -15,12 +15,12 @@ import { columnKey, intersects, nameOfFact, overlapInTable, sharedColumns, type 
 import { faultOf, interruptedJobOf } from '../../faults/index.ts';
 import { hasKeys } from '../../stores/index.ts';
 import { leadingFact } from '../effects/difference.ts';
+import { cacheRaceOf } from '../judge/cache-races.ts';
 import { deadlockIn } from '../judge/deadlocks.ts';
 import { nameOf, nameOfFailure, placeInName, placeOf, withoutFocus } from '../judge/finding.ts';
 import { lockFailureIn } from '../judge/locked-database.ts';
 import type { Survey } from '../survey/survey.ts';
 import { statementOf } from '../terms/statements.ts';
-import { cacheRaceOf } from './cache-races.ts';
 import { areOnSameLine } from './code-sites.ts';
 import type { Conflict } from './conflicts.ts';
 import { differingFacts } from './damage.ts';

@@ -16,7 +16,25 @@ import { type Diagnosis, damagingStepOf, type RaceKind } from './diagnosis.ts';
 
 const MOST_COLUMNS = 2;
 
-function explain({ kind, party, other, first, rival: change, harmful, subjects, objection }: Diagnosis): string {
+/** The sentences for the causes in which a later request or start misses a change. `earlier` names the data of the first step. */
+function explainMissedChange({ party: { operation }, other, first, rival, objection }: Diagnosis, earlier: string) {
+  const [changed, { outcome }] = [rival && subjectOf(rival), objection.trial];
+  return {
+    'stale instance':
+      first === undefined
+        ? `Only the instance that serves ${other.operation} learns of its change, and ${operation} on another instance acts without it.`
+        : `An instance has read ${earlier} and keeps the result in memory. It never learns that ${other.operation} has changed ${changed} on another instance, and ${operation} uses the old value.`,
+    'file on one disk': `${other.operation} writes ${outcome.localFiles?.[0] ?? 'a file'} to the disk of its own instance, so ${operation} on another instance does not find it.`,
+    'state in memory': `${operation} depends on the memory of its process. Either a change is stored nowhere else, or a copy in memory is not refreshed after a change.`,
+    'cache not cleared': `A request has cached what it read from ${earlier}. ${other.operation} changes that data but leaves the entry, so ${operation} uses the old value.`,
+    'replica behind': `${other.operation} writes ${earlier} to the primary, and ${operation} reads from a replica that does not have the write yet.`,
+    'concurrent start': `Each instance checks ${first ? earlier : 'the schema'} before the other has written, so both migrate or seed.`,
+    'events out of order': `The handler applies events in the order of their arrival, although ${operation} is older than ${other.operation}.`,
+  };
+}
+
+function explain(diagnosis: Diagnosis): string {
+  const { kind, party, other, first, harmful, subjects, objection } = diagnosis;
   const { operation } = party;
   const { experiment, outcome } = objection.trial;
   const faultHitRequest = faultOf(experiment) !== undefined && outcome.hit?.step.isBackground === false;
@@ -31,7 +49,6 @@ function explain({ kind, party, other, first, rival: change, harmful, subjects, 
   const [earlier, later] = [first, harmful].map((step) =>
     step === undefined ? 'its data' : tables || (subjects?.get(step) ?? subjectOf(step)),
   );
-  const changed = change === undefined ? 'what it keeps in memory' : subjectOf(change);
   const { store } = remediesOf(harmful?.peer).words;
   const sentences: { readonly [each in RaceKind]: string } = {
     'lost update': `${operation} reads ${earlier}, and writes back a value that is stale because ${rival} has written in between.`,
@@ -70,16 +87,7 @@ function explain({ kind, party, other, first, rival: change, harmful, subjects, 
     'job on each instance': `Each instance of ${operation} has its own timer for the job, and nothing limits the job to a single instance.`,
     'overlapping runs': `The job of ${operation} starts again before its previous run ends, because its lock has expired or is missing.`,
     'repeated delivery': `${operation} does not recognise a request that is delivered again.`,
-    'stale instance':
-      first === undefined
-        ? `Only the instance that serves ${other.operation} learns of its change, and ${operation} on another instance acts without it.`
-        : `An instance has read ${earlier} and keeps the result in memory. It never learns that ${other.operation} has changed ${changed} on another instance, and ${operation} uses the old value.`,
-    'file on one disk': `${other.operation} writes ${outcome.localFiles?.[0] ?? 'a file'} to the disk of its own instance, so ${operation} on another instance does not find it.`,
-    'state in memory': `${operation} depends on the memory of its process. Either a change is stored nowhere else, or a copy in memory is not refreshed after a change.`,
-    'cache not cleared': `A request has cached what it read from ${earlier}. ${other.operation} changes that data but leaves the entry, so ${operation} uses the old value.`,
-    'replica behind': `${other.operation} writes ${earlier} to the primary, and ${operation} reads from a replica that does not have the write yet.`,
-    'concurrent start': `Each instance checks ${first ? earlier : 'the schema'} before the other has written, so both migrate or seed.`,
-    'events out of order': `The handler applies events in the order of their arrival, although ${operation} is older than ${other.operation}.`,
+    ...explainMissedChange(diagnosis, earlier as string),
   };
   const watch = party.path.find(({ peer, kind, writes }) => hasKeys(peer) && kind === 'lock' && writes.length === 0);
   if (watch && other !== party && other.path.some((step) => connectionOf(step) === connectionOf(watch) && step.verb === watch.verb))

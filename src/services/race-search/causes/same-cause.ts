@@ -1,13 +1,13 @@
 /** Decides whether two conflicts have one cause. A cause with a cycle is one read in the code, whichever operations reach it. */
 
 import { faultOf, interruptedJobOf } from '../../faults/index.ts';
+import { cacheRaceOf } from '../judge/cache-races.ts';
 import { repeatedLinesOf } from '../judge/excuses/repeated-effects.ts';
 import { blamedPollOf } from '../judge/excuses/server-errors.ts';
 import { labelOfExperiment, nameOf } from '../judge/finding.ts';
 import type { Objection } from '../judge/judge.ts';
 import type { Survey } from '../survey/survey.ts';
 import { statementOf } from '../terms/statements.ts';
-import { cacheRaceOf } from './cache-races.ts';
 import { areOnSameLine, positionOf, staleOperationOf } from './code-sites.ts';
 import type { Conflict } from './conflicts.ts';
 import type { Suspect } from './suspects.ts';

@@ -1,11 +1,11 @@
 /** Ranks the damage of a conflict, so that a report can begin with the worst finding. It never changes a verdict. */
 import { dataBeyondAppends, intersects, nameOfFact } from '../../dependencies/index.ts';
 import { hasKeys, outlineOfStep } from '../../stores/index.ts';
-import { cacheRaceOf } from '../causes/cache-races.ts';
 import type { Conflict } from '../causes/conflicts.ts';
 import type { Difference, Line } from '../effects/difference.ts';
 import type { Trial } from '../effects/effects.ts';
 import { isNumber } from '../effects/values.ts';
+import { cacheRaceOf } from '../judge/cache-races.ts';
 import type { Impact } from '../judge/finding.ts';
 import type { CallFailure, Objection } from '../judge/judge.ts';
 import { type Discrepancy, discrepanciesOf } from '../report/harm/discrepancies.ts';

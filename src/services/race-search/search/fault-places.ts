@@ -1,7 +1,7 @@
 /** Lists a place in the report for each step or request at which a fault was tried. */
 import { getOrCreate } from '../../../base/core/index.ts';
 import { type Experiment, hasMissedAim } from '../../experiments/index.ts';
-import { FAULTS } from '../../faults/index.ts';
+import { FAULTS, faultOf } from '../../faults/index.ts';
 import { hasEffect, type ServiceStep } from '../../steps/index.ts';
 import { routeOf } from '../confirmation/requests.ts';
 import type { Trial } from '../effects/effects.ts';
@@ -29,7 +29,7 @@ export class FaultPlaces {
     const { schedule, calls } = experiment;
     const kind = placeKindOf(experiment);
     const signature = 'aim' in schedule ? schedule.aim?.signature : schedule.kind === 'overlap' ? schedule.hold.aim.signature : undefined;
-    const hitsRequests = schedule.kind === 'replay' || schedule.kind === 'swap';
+    const hitsRequests = schedule.kind === 'replay' || faultOf(experiment)?.effect === 'repeats';
     if (kind === undefined || (signature === undefined && !hitsRequests)) return;
     const disturbed = schedule.kind === 'replay' ? calls.filter(({ id }) => schedule.at.includes(id)) : calls.slice(0, 1);
     for (const call of disturbed.length > 0 ? disturbed : [undefined]) {

@@ -2,7 +2,7 @@
 
 import { describe, expect, it } from 'vitest';
 import type { Change, Json, JsonObject } from '../../../database-changes/index.ts';
-import type { Answer, Experiment, Outcome, Timing, Work } from '../../../experiments/index.ts';
+import { type Answer, type Experiment, type Outcome, SKIPPED_TIME_ABILITIES, type Timing, type Work } from '../../../experiments/index.ts';
 import type { ServiceStep } from '../../../steps/index.ts';
 import { wholeAccess } from '../../../wire/index.ts';
 import { Effects } from '../../effects/effects.ts';
@@ -22,6 +22,8 @@ const SCHEDULES = {
   stall: { kind: 'retry', aim, fault: 'stall', waitMs: 10 },
   job: { kind: 'retry', aim, fault: 'kill', waitMs: 10, job: 'ship' },
   late: { kind: 'late-job', aim, job: 'ship' },
+  replay: { kind: 'replay', fault: 'restart', changes: [1], at: [1] },
+  swap: { kind: 'swap' },
   periodic: { kind: 'periodic', travelMs: 0, aim, data: ['api.example *'] },
 } satisfies Record<string, Experiment['schedule']>;
 
@@ -59,6 +61,10 @@ interface Case {
   readonly slow?: Run;
   /** The second call comes after a pause. */
   readonly paused?: Run;
+  /** A replay with the fault and a pause. Default: `actual`. */
+  readonly healed?: Run;
+  /** The operation is sent again after all calls. */
+  readonly hasProbe?: true;
   readonly actual: Run;
   /** The step at which the `actual` run stalled on real processes. */
   readonly stalled?: ServiceStep;
@@ -143,6 +149,7 @@ function outcomeOf(
 
 function serialOutcome(given: Case, { schedule, calls, isTwin }: Experiment): Outcome {
   const ids = schedule.kind === 'serial' ? schedule.turns.map(({ id }) => id) : calls.map(({ id }) => id);
+  if (schedule.kind === 'replay') return outcomeOf(given, schedule.isReference ? given.once : (given.healed ?? given.actual), ids, isTwin);
   if (schedule.kind === 'serial' && schedule.postponesBackground === true) return outcomeOf(given, given.late ?? {}, ids, isTwin);
   if (schedule.kind === 'serial' && schedule.hold && given.slow) return outcomeOf(given, given.slow, ids, isTwin);
   if (schedule.kind === 'serial' && schedule.turns[1]?.pauseMs !== undefined && given.paused)
@@ -154,7 +161,7 @@ function serialOutcome(given: Case, { schedule, calls, isTwin }: Experiment): Ou
 /** Judges the case with `verdictOf`, or by a judge that lacks one excuse, and with an argument all guesses. Returns the guess or the kind of each objection. */
 function judge(given: Case, without?: ExcuseId): readonly string[] {
   const { schedule = 'overlap' } = given;
-  const ids = { overlap: [1, 2], retry: [1, 1], redelivery: [1], outage: [1], stall: [1], periodic: [1], job: [1], late: [1, 2] }[schedule];
+  const ids = schedule === 'retry' ? [1, 1] : ['overlap', 'late', 'swap', 'replay'].includes(schedule) ? [1, 2] : [1];
   const calls = [...new Set(ids)].map((id) => ({
     operation: 'spend',
     id,
@@ -168,7 +175,7 @@ function judge(given: Case, without?: ExcuseId): readonly string[] {
     calls,
     schedule: SCHEDULES[schedule],
     settleMs: 0,
-    probes: [],
+    probes: given.hasProbe ? calls.slice(0, 1) : [],
     ...(given.start && { start: given.start }),
   };
   const actual = schedule === 'retry' ? { statuses: [502, 200], ...given.actual } : given.actual;
@@ -183,7 +190,7 @@ function judge(given: Case, without?: ExcuseId): readonly string[] {
     outcomes: new Outcomes(),
     effects,
     timing: {} as Timing,
-    abilities: [],
+    abilities: schedule === 'replay' ? SKIPPED_TIME_ABILITIES : [],
     operations: ['spend', 'view'],
     isAccepted: (name: string) => name === given.accepted,
   };
@@ -325,9 +332,35 @@ const takenOver = (lateMark: Partial<ServiceStep>): Case => ({
 const stalledAt = (stalled: ServiceStep): Case => ({ stalled, once: does(sale), actual: does(sale, sale) });
 const onEachInstance = (effect: Call): Case => ({ schedule: 'periodic', once: does(effect), actual: does(effect, effect) });
 
+const replaying = (usual: Json, actual: Json, healed = actual): Case => ({
+  schedule: 'replay',
+  once: { bodies: [{}, usual] },
+  actual: { bodies: [{}, actual] },
+  healed: { bodies: [{}, healed] },
+});
+const cachingAlso = (name: string): Case => {
+  const start = { before: 'spend', without: [] };
+  const [live, other] = [key('page:2', 'new', 60_000), key(name, 'old', 60_000)];
+  return { start, hasProbe: true, once: does(live), actual: name === 'page:2' ? does(other) : does(live, other) };
+};
+const [planned, activated] = ['trial', 'active'].map((state) => update('plans', { state: 'new' }, { state })) as [Change, Change];
+const swappingEvents = (...actual: Effect[]): Case => ({
+  schedule: 'swap',
+  once: does(planned, charge),
+  twice: does(activated, charge),
+  actual: does(...actual),
+});
+
 const CASES: Record<ExcuseId, readonly [example: Case, counterexample: Case]> = {
   'lost-job': [losingJob(does(sale)), losingJob(does(sale, update('cards', { state: 'open' }, { state: 'processing' })))],
   'failed-job': [failingJob(true, false), failingJob(true, true)],
+  'old-answer': [replaying({ days: 30 }, { days: 25 }, { days: 30 }), replaying({ days: 30 }, { days: 25 })],
+  'answer-origin': [
+    replaying({ days: 30, cached: true }, { days: 30, cached: false }),
+    replaying({ days: 30, cached: false }, { days: 25, cached: true }),
+  ],
+  'unread-key': [cachingAlso('page:1'), cachingAlso('page:2')],
+  'skipped-event': [swappingEvents(activated), swappingEvents(planned, charge)],
   'reordered-call': [swapping('POST'), swapping('PUT')],
   'missing-effect': [
     { schedule: 'outage', once: does(sale, charge), actual: does(sale) },

@@ -4,10 +4,10 @@ import { type Answer, resultInWords } from '../../../experiments/index.ts';
 import { faultOf } from '../../../faults/index.ts';
 import { describeJob } from '../../../queues/index.ts';
 import type { ServiceStep } from '../../../steps/index.ts';
-import { cacheRaceOf } from '../../causes/cache-races.ts';
 import { answerOf, operationOf, type Trial } from '../../effects/effects.ts';
 import { leavesOf } from '../../effects/values.ts';
 import type { WrongAnswer } from '../../judge/answers.ts';
+import { cacheRaceOf } from '../../judge/cache-races.ts';
 import { deadlockIn } from '../../judge/deadlocks.ts';
 import { placeOf } from '../../judge/finding.ts';
 import { type CallFailure, hasServerError, type Objection } from '../../judge/judge.ts';
@@ -148,6 +148,9 @@ const CACHE_RACES = {
 
 export function harmOf(objection: Objection): string {
   const cacheRace = cacheRaceOf(objection);
-  const circumstance = faultOf(objection.trial.experiment)?.circumstance(objection.trial) ?? (cacheRace && CACHE_RACES[cacheRace.name]) ?? circumstanceOf(objection.trial);
+  const circumstance =
+    faultOf(objection.trial.experiment)?.circumstance(objection.trial) ??
+    (cacheRace && CACHE_RACES[cacheRace.name]) ??
+    circumstanceOf(objection.trial);
   return damageOf(objection) + (circumstance === null ? '' : `, when ${circumstance}`) + (objection.remark ?? '');
 }

@@ -71,6 +71,13 @@ async function dropEverything(ask: Ask): Promise<void> {
   for (const { role, db } of await ask({ find: 'system.roles' })) await ask({ dropRole: role }, String(db));
 }
 
+async function countDocuments(ask: Ask, database: string): Promise<{ [collection: string]: number }> {
+  const counts: { [collection: string]: number } = {};
+  for (const { name } of await ask({ listCollections: 1, filter: { type: 'collection' } }, database))
+    counts[String(name)] = Number((await ask({ aggregate: String(name), pipeline: [{ $count: 'n' }], cursor: {} }, database))[0]?.n ?? 0);
+  return counts;
+}
+
 export const openMongodbServer: OpenServer = async (database, keeper) => {
   refuseServerUrl(database, mongodbProgram, 'each command may name any of its databases');
   const { binary, label } = requireServer(mongodbProgram);
@@ -114,12 +121,7 @@ export const openMongodbServer: OpenServer = async (database, keeper) => {
       return admitWithRewriter(client, arrival, address, createLoginRewriter(login, member, replicaSet), streams);
     },
     mongodb: async (command) => [...(await ask(command, '$db' in command ? String(command.$db) : findDatabaseOfServices()))],
-    async countRows() {
-      const [counts, name] = [{} as { [table: string]: number }, findDatabaseOfServices()];
-      for (const { name: table } of await ask({ listCollections: 1, filter: { type: 'collection' } }, name))
-        counts[String(table)] = Number((await ask({ aggregate: String(table), pipeline: [{ $count: 'n' }], cursor: {} }, name))[0]?.n ?? 0);
-      return counts;
-    },
+    countRows: async () => countDocuments(ask, findDatabaseOfServices()),
     countLockWaits: async () => Number((await ask({ aggregate: 1, pipeline: LOCK_WAITS, cursor: {} }))[0]?.waits ?? 0),
     openStores: async () => [await openRealStore(async () => [await openMongodbStore(address, defaultName)])],
     async save(saved): Promise<SavedServer | null> {

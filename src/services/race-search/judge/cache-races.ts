@@ -8,8 +8,7 @@ import { intersects, nameOfFact } from '../../dependencies/index.ts';
 import { faultOf } from '../../faults/index.ts';
 import { hasEffect, type ServiceStep } from '../../steps/index.ts';
 import { hasKeys } from '../../stores/index.ts';
-import type { Objection } from '../judge/judge.ts';
-import { differingFacts } from './damage.ts';
+import type { Objection } from './judge.ts';
 
 export interface CacheRace extends Record<'clear' | 'fill' | 'commit', ServiceStep> {
   readonly name: 'early-clear' | 'late-fill';
@@ -18,10 +17,13 @@ export interface CacheRace extends Record<'clear' | 'fill' | 'commit', ServiceSt
 /** Undefined for any other objection. */
 export function cacheRaceOf(objection: Objection): CacheRace | undefined {
   const { experiment, outcome } = objection.trial;
+  if (objection.kind !== 'effects' || experiment.start === undefined || faultOf(experiment) !== undefined) return undefined;
   const reader = experiment.calls.find(({ operation }) => experiment.probes.some((probe) => probe.operation === operation));
-  const { extra, missing } = differingFacts(objection);
+  const [extra = [], missing = []] = [objection.difference.extra, objection.difference.missing].map((lines) =>
+    lines.map(({ fact }) => fact),
+  );
   const isOfCache = [...extra, ...missing].every(({ store, kind }) => hasKeys(store) || kind === 'read');
-  if (reader === undefined || experiment.start === undefined || faultOf(experiment) !== undefined || !isOfCache) return undefined;
+  if (reader === undefined || !isOfCache) return undefined;
   const steps = outcome.steps.filter(({ call }) => call !== undefined);
   const writesKey = ({ peer, writes }: ServiceStep): boolean => hasKeys(peer) && intersects(writes, extra.map(nameOfFact));
   const fill = steps.findLast((step) => step.call === `${reader.id}` && writesKey(step));
