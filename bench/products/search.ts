@@ -84,7 +84,8 @@ export async function runSearch(search: Search, command: string, options: readon
   const file = fileOf(search);
   const project = folderOf(product, projectOf(search.build));
   const aim = pair === null ? ['./program.mjs'] : [writeAimedDefinition(project, pair), '--only', `race:${pair}`];
-  const args = [command, 'check', ...aim, '--faults', 'none', '--parallel', '1', '--json', ...options];
+  const faults = mode === 'quick' ? [] : ['--faults', 'none'];
+  const args = [command, 'check', ...aim, ...faults, '--parallel', '1', '--json', ...options];
   const startMs = performance.now();
   const elapsedSeconds = (): number => (performance.now() - startMs) / 1000;
   const secondsUntil: Record<string, number> = {};

@@ -51,6 +51,11 @@ const routes = {
     const [{ amount }] = await replica('SELECT amount FROM stock');
     await primary('UPDATE stock SET amount = ' + (amount - 1));
   },
+  async blocking() {
+    for (const statement of ['BEGIN', 'SELECT id FROM tags']) await replica(statement);
+    await primary('TRUNCATE tags');
+    return replica('COMMIT').then(() => 'done');
+  },
   state: async () => ({
     ...(await replica('SELECT ${STORES[kind].isReadOnly} AS readonly, amount FROM stock'))[0],
     notes: (await replica('SELECT id FROM notes')).length,
@@ -127,5 +132,24 @@ describe.skipIf(whyNoFence() !== null).each(['postgres', 'mysql'] as const)('a r
     const more = { nodes: 1, env: { DB_READ_URL: `${kind}://app@db2.invalid` }, setup: ['./schema.sql', './seed.cjs'] };
     const { ask } = await open(programOf(kind, ['stale'], more, 'process.env.DB_READ_URL', files, false), false);
     expect(await ask('state')).toEqual({ ...UNTOUCHED, amount: 7 });
+  });
+});
+
+describe.skipIf(whyNoFence() !== null)('a replica beside unusual settings and statements', { timeout: 120_000 }, () => {
+  const url = 'process.env.DATABASE_REPLICA_URL';
+
+  it('a standby works if transactions are serializable by default, and `setup` can copy its database', async () => {
+    const files = {
+      'copy.cjs': `(${STORES.postgres.connect})(process.env.DATABASE_URL)('CREATE DATABASE copied TEMPLATE postgres').then(() => process.exit());`,
+    };
+    const servers = { postgres: { settings: { default_transaction_isolation: 'serializable' } } };
+    const more = { nodes: 1, replicas: { postgres: 1 }, servers, setup: ['./copy.cjs', './schema.sql'] };
+    const { ask } = await open(programOf('postgres', ['stale'], more, url, files));
+    expect(await ask('state')).toEqual(UNTOUCHED);
+  });
+
+  it('a transaction on a replica of mysql can end while it blocks the replay', async () => {
+    const { ask } = await open(programOf('mysql', ['stale'], { nodes: 1, replicas: { mysql: 1 } }, url));
+    expect(await ask('blocking')).toBe('done');
   });
 });

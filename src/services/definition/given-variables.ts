@@ -1,7 +1,7 @@
 /** The variables with which the services are started, as far as they are known before any service has an address. */
 
 import { delimiter, dirname, join, resolve } from 'node:path';
-import { synchronous } from '../../base/core/index.ts';
+import { LightconeError, synchronous } from '../../base/core/index.ts';
 import { attempt } from '../../base/node/attempt.ts';
 import { isFile, isFolder } from '../../base/node/optional-files.ts';
 import { variablesOfCopy } from './copy.ts';
@@ -43,7 +43,13 @@ export function variablesOfEnv(
   all: readonly NodeAddress[],
   databases: DatabaseAddresses,
 ): Variables {
-  return numbersAsText(typeof env === 'function' ? synchronous(env(self, all, databases), '`env` of a program') : env);
+  if (typeof env !== 'function') return numbersAsText(env);
+  try {
+    return numbersAsText(synchronous(env(self, all, databases), '`env` of a program'));
+  } catch (error) {
+    if (error instanceof LightconeError) throw error;
+    throw new LightconeError('LC_USAGE', `\`env\` of the definition throws (${String(error)}); its arguments are (self, all, databases)`);
+  }
 }
 
 /** Puts the `node_modules/.bin` of the folder and of those above it before the path, as npm does. */

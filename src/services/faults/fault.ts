@@ -105,6 +105,8 @@ export interface CallFault<S extends Schedule = Schedule> extends Fault {
    * per program, not per operation.
    */
   readonly effect: 'interrupts' | 'repeats' | 'delays' | 'waits' | 'replays';
+  /** One fix ends all its findings, so they are reported as one. */
+  readonly hasOneCause?: true;
   /** If undefined, the fault's findings are named like those of an overlap. */
   readonly findingKind: (typeof faultFindingKinds)[number] | undefined;
   /** Generates and attempts the fault's experiments for one operation. */

@@ -20,6 +20,7 @@ export const startTogether: CallFault<StartSchedule> = {
   askedBy: ['start-together', 'first-start'],
   needs: { ability: 'start', words: 'with instances that start together' },
   effect: 'replays',
+  hasOneCause: true,
   findingKind: 'start',
   placeKind: 'start',
   isIn: ({ schedule }) => schedule.kind === 'start',

@@ -30,6 +30,7 @@ const isSequence = ({ kind }: DescribedFinding): boolean => kind === 'late' || k
 export function describeRequests(finding: DescribedFinding): string | null {
   const all = (finding.requests ?? []).filter(({ isEarlier }) => !isEarlier).map(describeRequest);
   const distinct = [...new Set(all)];
+  if (finding.kind === 'redelivery') return all[0] ?? null;
   if (isSequence(finding)) return all.join(', then ') || null;
   if (all.length < 2) return all[0] ?? null;
   return distinct.length === 1 ? `${all.length === 2 ? 'Two' : 'Three'} requests ${all[0]} overlap` : `${distinct.join(' and ')} overlap`;

@@ -56,6 +56,12 @@ function describeMissingSkips(
 const lacksSourceLines = ({ isUnconfirmed, cause }: ComparisonFinding): boolean =>
   !isUnconfirmed && cause?.statements.some(({ source, text }) => !source && !/^commit$/i.test(text)) === true;
 
+const describeRun = (session: Session, { evidence, ...finding }: ComparisonFinding): RealFinding => ({
+  ...finding,
+  repeats: evidence.repeats ?? { seen: 1, tried: 1 },
+  timeline: timelineOf(session, evidence),
+});
+
 export async function compare(
   session: Session,
   runner: ComparedRunner,
@@ -69,11 +75,7 @@ export async function compare(
     options.signal?.throwIfAborted();
     limits.observe(experiment, outcome);
   };
-  const withRun = ({ evidence, ...finding }: ComparisonFinding): RealFinding => ({
-    ...finding,
-    repeats: evidence.repeats ?? { seen: 1, tried: 1 },
-    timeline: timelineOf(session, evidence),
-  });
+  const withRun = (finding: ComparisonFinding): RealFinding => describeRun(session, finding);
   const { atLeastOnce, notes } = withWebhooks(program.atLeastOnce, recorded, options.interruptions);
   let beforeTrials: RealResult | undefined;
   const resultNow = (): RealResult => {

@@ -219,7 +219,8 @@ export function fillEnvValues(recording: Recording, lookUp: (name: string) => re
 /** Continues the failure of a request with the ways in which `sent` may differ from what was recorded. */
 export const describeHiddenValues = (sent: RequestMessage, variables: Entry['variables']): string =>
   (variables === undefined ? '' : `; it sends your value of ${variables.join(', ')}`) +
-  (JSON.stringify(sent).includes(REMOVED) ? `; a secret in it was saved as ${REMOVED}` : '');
+  (JSON.stringify(sent).includes(REMOVED) ? `; a secret in it was saved as ${REMOVED}` : '') +
+  (sent.headers.some(([name]) => /signature|hmac/.test(name)) ? '; `recording.beforeSend` can renew its signature' : '');
 
 /** The variables whose placeholders are still in the request. */
 export const unsetVariablesOf = (entry: Entry): readonly string[] => [...new Set(placeholderNamesOfRequest(entry).map(variableOf))];

@@ -20,6 +20,11 @@ it.each([
   ['has a cookie', requestOf('POST /billing', EVENT, { cookie: 'sid=1' })],
   ['creates an item with an id and a type', requestOf('POST /pets', { id: 'p1', type: 'dog' })],
   ['registers a webhook', requestOf('POST /webhooks', { url: 'https://shop.example/in' })],
+  ['books a ticket for an event', requestOf('POST /tickets', { eventId: 7, type: 'vip' })],
+  ['creates a file with a media type', requestOf('POST /files', { id: 'a', type: 'image/png' })],
+  ['an API client has signed', requestOf('POST /transfers', { amount: 5 }, { 'x-api-key': 'k', 'x-signature': 'ab' })],
+  ['manages a webhook', requestOf('POST /webhooks/5/rotate-secret', {})],
+  ['is a slash command', requestOf('POST /slack', 'command=%2Fpay&trigger_id=1', { 'x-slack-signature': 'ab' })],
   ['is no POST', requestOf('PUT /webhooks/1', EVENT)],
 ])('a request that %s is no webhook', (_, request) => {
   expect(webhookOf(request)).toBeUndefined();
@@ -33,4 +38,16 @@ it('the object of an event is the outermost id of its payload, and its clocks ar
     object: '7',
     clocks: { version: '3' },
   });
+});
+
+it.each([
+  ['its user', { user: { id: 1 }, project: { id: 2 }, object_attributes: { id: 30, updated_at: '2026' } }, 'object_attributes.updated_at'],
+  [
+    'an envelope of lists',
+    { entry: [{ id: 1, changes: [{ value: { statuses: [{ id: 30, status: 'read', timestamp: '2026' }] } }] }] },
+    'entry.changes.value.statuses.timestamp',
+  ],
+  ['the time of a booking', { booking: { id: 30, start_time: '2027', version: 2026 } }, 'booking.version'],
+])('the object and the clock of an event are found despite %s', (_, body, clock) => {
+  expect(webhookOf(requestOf('POST /hooks', body))).toEqual({ sign: 'its route', object: '30', clocks: { [clock]: '2026' } });
 });

@@ -20,6 +20,11 @@ it('a view before a change is sent again after that change', () => {
   expect(sequenceOf(get('/settings'), save).slice(2, 4)).toEqual(['POST /settings', 'GET /settings again']);
 });
 
+it('a page is only sent again at the end', () => {
+  const page = entryOf(requestOf('GET /old'), { ...answerOf('<p>old</p>'), headers: [['content-type', 'text/html']] });
+  expect(sequenceOf(page, save)).toEqual(['GET /old', 'POST /settings', 'GET /old last']);
+});
+
 it('a view is not sent before the change that gives it its id', () => {
   const create = entryOf(requestOf('POST /orders', { item: 'lamp' }), answerOf({ id: 'ord_8f3KxQ92mZ' }));
   expect(sequenceOf(create, get('/orders/ord_8f3KxQ92mZ'))[0]).toBe('POST /orders');

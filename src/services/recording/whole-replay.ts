@@ -17,7 +17,7 @@ const MOST_LAST_VIEWS = 12;
 
 const isView = ({ isAction, hasOwnEffects }: PlannedRequest): boolean => !isAction && !hasOwnEffects;
 
-/** A page is not repeated, because its text is not compared, and it may renew the token of a form. */
+/** A page is only repeated at the end, because it may renew the token of a form. Its status is compared, but not its text. */
 const isRepeatable = (request: PlannedRequest): boolean =>
   isView(request) && /json|text\/plain/.test(contentTypeOf(request.entry.response));
 
@@ -33,7 +33,7 @@ export class WholeReplay {
     this.#hook = hook;
     const all = this.#plan.requests;
     const changes = all.filter((request) => !isView(request) && !request.isRefused && !isSkipped(request.name));
-    const viewsBetween = (first?: PlannedRequest, last?: PlannedRequest): readonly PlannedRequest[] =>
+    const viewsBetween = (first: PlannedRequest | undefined, last: PlannedRequest | undefined): readonly PlannedRequest[] =>
       all.filter((view) => isRepeatable(view) && view.index > (first?.index ?? -1) && view.index < (last?.index ?? entries.length));
     const recorded = all.flatMap((request) => {
       const i = changes.indexOf(request);
@@ -49,7 +49,7 @@ export class WholeReplay {
         ...only(before.toReversed(), after).map((view) => this.#describe(view, 'view', 'again')),
       ];
     });
-    const distinct = new Map(viewsBetween().map((view) => [this.#keyOf(view), view]));
+    const distinct = new Map(all.filter(isView).map((view) => [this.#keyOf(view), view]));
     this.requests = [...recorded, ...[...distinct.values()].slice(-MOST_LAST_VIEWS).flatMap((view) => this.#describeTwice(view, 'last'))];
   }
 

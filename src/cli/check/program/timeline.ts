@@ -1,4 +1,5 @@
 /** The statements and outside calls in the run of a finding, as lines of text. */
+import { isKindOfReplay } from '../../../services/faults/index.ts';
 import type { RealFinding, TimelineStep } from '../../../services/real-runner/index.ts';
 import { cutTo } from '../../../verdicts/report/index.ts';
 
@@ -36,10 +37,12 @@ function linesWith(timeline: readonly TimelineStep[], event: string, width: numb
 }
 
 /** If `most` lines are a limit, only the most relevant steps are shown, and long statements are cut. */
-export function timelineLines({ timeline, fault }: RealFinding, width: number, most: number): readonly string[] {
+export function timelineLines({ timeline, fault, kind }: RealFinding, width: number, most: number): readonly string[] {
   const event = fault === undefined ? 'the request waits for the other request' : 'the fault happens';
   if (timeline.length === 0) return [];
   if (!Number.isFinite(most)) return linesWith(timeline, event, Number.POSITIVE_INFINITY, timeline.length);
+  // A few steps out of a whole recording explain nothing.
+  if (isKindOfReplay(kind)) return [];
   for (let count = STEPS_IN_TERMINAL; count > 0; count--) {
     const lines = linesWith(timeline, event, width, count);
     if (lines.length <= most) return lines;

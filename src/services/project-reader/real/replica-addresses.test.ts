@@ -18,6 +18,7 @@ describe('an address in a variable', () => {
     ['REPORTS_URL', 'postgres://app@db-replica.example.test/app'],
     ['POSTGRES_READ_HOST', 'db2'],
     ['DB_HOST_SLAVE', 'localhost'],
+    ['DB_HOST_REPLICA_1', 'db2'],
   ])('%s=%s leads to a replica', (name, value) => {
     expect(planOf({ ...PRIMARY, [name]: value })).toEqual({ routes: { count: 1, variables: [name], hosts: [], ports: [] }, notTested: [] });
   });
@@ -29,6 +30,8 @@ describe('an address in a variable', () => {
     ['READ_MODEL_DATABASE_URL', 'postgres://app@db2/app'],
     ['READER_DATABASE_URL', 'postgres://app@db2/feeds'],
     ['DATABASE_READONLY_URL', 'postgres://analyst@localhost/app'],
+    ['REPLICACHE_DATABASE_URL', 'postgres://app@localhost/app'],
+    ['READER_DB_HOST', 'localhost'],
     ['PROD_REPLICA_URL', 'postgres://app@db2/app'],
   ])('%s=%s stays on the primary, and is listed without its value', (name, value) => {
     const { routes, notTested } = planOf({ ...PRIMARY, [name]: value });

@@ -10,7 +10,7 @@ import { type DatabaseName, STORES, usualPortOf } from '../../stores/index.ts';
 import type { OwnSettings } from './own-settings.ts';
 
 export const MAYBE_REPLICA = /replica(?!_?set)|slave|standby|secondary|follower|(?<![a-z])(ro|read(er|only)?)(?![a-z])/i;
-const REPLICA = /replica(?!_?set|t)|slave|standby/i;
+const REPLICA = /replica(?!_?set|t|che|nt)|slave|standby/i;
 /** These words may also be part of an application's name, or name a role with fewer rights. */
 const READER = /(?<![a-z])(ro|read(er|only)?|follower)(?![a-z])/i;
 const READER_OF_MAIN_DATABASE = /^(DATABASE|DB|POSTGRES|PG|MYSQL)_(RO|READ(ER|_?ONLY)?)_(URL|URI|DSN|HOST)$/;
@@ -51,7 +51,7 @@ function settingsOf(kind: DatabaseName, { variables, literals, databases }: Repl
 }
 
 /** `primaries` are the settings in use that have no replica-like name. */
-function isReplica(setting: Setting, primaries: readonly Setting[]): boolean {
+function isReplica(setting: Setting, primaries: readonly Setting[], usualPort: number | undefined): boolean {
   const { name, host = '', port } = setting;
   if (OTHER_STAGE.test(name) || WRITTEN.test(name)) return false;
   if (REPLICA.test(name) || (primaries.length === 0 && READER_OF_MAIN_DATABASE.test(name))) return true;
@@ -59,8 +59,9 @@ function isReplica(setting: Setting, primaries: readonly Setting[]): boolean {
   return primaries.some((primary) => {
     const other = partsOfUrl(primary);
     const isOtherDatabase = database !== undefined && other.database !== undefined && database !== other.database;
-    const isOtherRole = hostOf(primary) === hostOf(setting) && primary.port === port && user !== other.user;
-    return !isOtherDatabase && (REPLICA.test(host) || (READER.test(`${name} ${host}`) && !isOtherRole));
+    const isSameServer = hostOf(primary) === hostOf(setting) && (primary.port ?? usualPort) === (port ?? usualPort);
+    const mayBeOtherUse = isSameServer && (user !== other.user || database === undefined || database !== other.database);
+    return !isOtherDatabase && (REPLICA.test(host) || (READER.test(`${name} ${host}`) && !mayBeOtherUse));
   });
 }
 
@@ -87,7 +88,7 @@ export function planReplica({ kind, serverUrl }: Pick<RealDatabase, 'kind' | 'se
   const settings = settingsOf(kind, sources);
   const named = settings.filter(({ name, host, value = '' }) => MAYBE_REPLICA.test(`${name} ${host}`) || LAGS.test(value));
   const primaries = settings.filter((each) => !named.includes(each) && !OTHER_STAGE.test(each.name));
-  const replicas = canStart ? named.filter((each) => isReplica(each, primaries)) : [];
+  const replicas = canStart ? named.filter((each) => isReplica(each, primaries, usualPortOf(kind))) : [];
   const others = settings.filter((each) => !replicas.includes(each));
   const { routes, routed } = routesOf(kind, replicas, others, sources.isFenced);
   const reason = isSupported ? '' : '; for a service of Node.js, set `replicas` and use `lightcone simulate`';

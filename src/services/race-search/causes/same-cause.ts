@@ -4,7 +4,7 @@ import { faultOf, interruptedJobOf } from '../../faults/index.ts';
 import { cacheRaceOf } from '../judge/cache-races.ts';
 import { repeatedLinesOf } from '../judge/excuses/repeated-effects.ts';
 import { blamedPollOf } from '../judge/excuses/server-errors.ts';
-import { labelOfExperiment, nameOf } from '../judge/finding.ts';
+import { labelOfExperiment, nameOf, placeOf } from '../judge/finding.ts';
 import type { Objection } from '../judge/judge.ts';
 import type { Survey } from '../survey/survey.ts';
 import { statementOf } from '../terms/statements.ts';
@@ -61,13 +61,29 @@ export function haveSameRead({ starts }: Survey, known: Conflict, conflict: Conf
   return hasSameWrite && (isSameRoute || (a.window === b.window && hasSameResult));
 }
 
+/** Whether two repeated events of one recorded route damage the same data. */
+function isSameHandler({ starts }: Survey, ...objections: readonly [Objection, Objection]): boolean {
+  const [a, b] = objections.map(({ trial: { experiment } }) => starts.optionsOf(labelOfExperiment(experiment))?.kind);
+  const isRepeated = faultOf(objections[0].trial.experiment)?.effect === 'repeats';
+  return isRepeated && a !== undefined && a === b && placeOf(objections[0]) === placeOf(objections[1]);
+}
+
+/** The code that a fix changes: the writer that clears too early, or the statement that fills too late. */
+function culpritOfCacheRace(objection: Objection): string | undefined {
+  const race = cacheRaceOf(objection);
+  return race?.name === 'early-clear' ? race.clear.operation : race && statementOf(race.fill);
+}
+
 /** Whether `conflict` has the same cause as `known`. `knownDamage` is everything that cause has damaged so far. */
 export function explains(survey: Survey, known: Conflict, knownDamage: ReadonlySet<string>, conflict: Conflict): boolean {
   const [first, { objection, cycle, interrupted, damage }] = [known.objection, conflict];
   // Wrong data joins a wrong answer or an error only if both have the same damage, as can happen with a deadlock.
   const hasSameDamage = damage.some((name) => knownDamage.has(name));
   if (familyOf(first) !== familyOf(objection) || (isOfAnswers(first) && !isOfAnswers(objection) && !hasSameDamage)) return false;
-  if ((faultOf(first.trial.experiment)?.effect ?? 'interrupts') !== 'interrupts') return nameOf(first) === nameOf(objection);
+  if (faultOf(first.trial.experiment)?.hasOneCause) return true;
+  if ((faultOf(first.trial.experiment)?.effect ?? 'interrupts') !== 'interrupts')
+    return nameOf(first) === nameOf(objection) || isSameHandler(survey, first, objection);
+  if (cacheRaceOf(first) !== undefined) return culpritOfCacheRace(first) === culpritOfCacheRace(objection);
   // Work that is lost after a kill must not hide work that a retry repeats.
   if (comesFromFailedStep(objection) && !repeatsEffect(first) && interruptedJobOf(first.trial.experiment) === undefined) return false;
   const isSamePair = labelOfExperiment(first.trial.experiment) === labelOfExperiment(objection.trial.experiment);

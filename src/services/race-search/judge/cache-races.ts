@@ -25,17 +25,14 @@ export function cacheRaceOf(objection: Objection): CacheRace | undefined {
   const isOfCache = [...extra, ...missing].every(({ store, kind }) => hasKeys(store) || kind === 'read');
   if (reader === undefined || !isOfCache) return undefined;
   const steps = outcome.steps.filter(({ call }) => call !== undefined);
-  const writesKey = ({ peer, writes }: ServiceStep): boolean => hasKeys(peer) && intersects(writes, extra.map(nameOfFact));
-  const fill = steps.findLast((step) => step.call === `${reader.id}` && writesKey(step));
+  const wrongKeys = extra.filter(({ store }) => hasKeys(store)).map(nameOfFact);
+  const fills = steps.filter((step) => step.call === `${reader.id}` && hasKeys(step.peer) && hasEffect(step));
+  const fill = fills.findLast(({ writes }) => intersects(writes, wrongKeys)) ?? fills.at(-1);
   const ofWriter = steps.filter(({ call }) => call !== `${reader.id}`);
-  // A command that deletes an absent key names no data.
-  const clear = ofWriter.findLast(writesKey) ?? ofWriter.findLast(({ peer, kind }) => hasKeys(peer) && kind !== 'read');
   const commit = ofWriter.findLast((step) => !hasKeys(step.peer) && (step.kind === 'commit' || (step.kind !== 'call' && hasEffect(step))));
-  if (fill === undefined || clear === undefined || commit === undefined) return undefined;
-  return {
-    name: steps.indexOf(fill) < steps.indexOf(commit) && steps.indexOf(clear) < steps.indexOf(fill) ? 'early-clear' : 'late-fill',
-    clear,
-    fill,
-    commit,
-  };
+  if (fill === undefined || commit === undefined) return undefined;
+  // A command that deletes an absent key names no data.
+  const clears = ofWriter.filter((step) => hasKeys(step.peer) && step.kind !== 'read' && steps.indexOf(step) < steps.indexOf(fill));
+  const clear = clears.findLast(({ writes }) => intersects(writes, fill.writes)) ?? clears.at(-1);
+  return clear && { name: steps.indexOf(fill) < steps.indexOf(commit) ? 'early-clear' : 'late-fill', clear, fill, commit };
 }

@@ -1,6 +1,10 @@
 /** The read replicas of a deployment. Outside a lag, each statement to a replica waits until that replica has caught up. */
+import { within } from '../../../base/node/timeout.ts';
 import type { Replica } from '../../stores/index.ts';
 import type { Link } from '../network/tap.ts';
+
+/** An open transaction may hold a lock for which the replica's replay is waiting. */
+const LONGEST_WAIT_IN_TRANSACTION_MS = 2000;
 
 export class Replication {
   /** How often a request has repeated a statement on a lagging replica, as it does while it polls for its log position. */
@@ -29,7 +33,8 @@ export class Replication {
   async awaitTurn(replica: Replica, link: Link, statement: string | undefined): Promise<void> {
     if (!replica.isHeld) {
       link.isDelayed = true;
-      await replica.catchUp().catch(this.#fail);
+      const caughtUp = replica.catchUp().catch(this.#fail);
+      await (link.transaction === undefined ? caughtUp : within(caughtUp, LONGEST_WAIT_IN_TRANSACTION_MS, () => undefined));
       link.isDelayed = false;
     } else if (statement !== undefined && link.isForRequest) {
       this.pollCount += Number(this.#statementsInLag.has(statement));

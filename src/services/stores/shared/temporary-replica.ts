@@ -52,6 +52,8 @@ export abstract class TemporaryReplica implements Replica {
     try {
       this.#process = await this.launch();
       await this.catchUp();
+      // An open session would keep `setup` from dropping or copying its database.
+      this.closeSessions();
       return primary;
     } catch (error) {
       await primary.stop();

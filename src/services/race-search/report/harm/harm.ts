@@ -4,6 +4,7 @@ import { type Answer, resultInWords } from '../../../experiments/index.ts';
 import { faultOf } from '../../../faults/index.ts';
 import { describeJob } from '../../../queues/index.ts';
 import type { ServiceStep } from '../../../steps/index.ts';
+import type { Difference } from '../../effects/difference.ts';
 import { answerOf, operationOf, type Trial } from '../../effects/effects.ts';
 import { leavesOf } from '../../effects/values.ts';
 import type { WrongAnswer } from '../../judge/answers.ts';
@@ -12,6 +13,7 @@ import { deadlockIn } from '../../judge/deadlocks.ts';
 import { placeOf } from '../../judge/finding.ts';
 import { type CallFailure, hasServerError, type Objection } from '../../judge/judge.ts';
 import { lockFailureIn } from '../../judge/locked-database.ts';
+import { callIdOf } from '../../judge/replays.ts';
 import { harmToData } from './data-harm.ts';
 import { valueInWords } from './field-words.ts';
 
@@ -101,13 +103,21 @@ function errorOfOverlap(objection: Objection): string | null {
   );
 }
 
+/** Null unless the first difference between two replays is that a request succeeds in only one of them. */
+function harmOfResult({ extra: [own], missing }: Difference): string | null {
+  const usual = own && callIdOf(own) !== undefined ? missing.find((line) => callIdOf(line) === callIdOf(own)) : undefined;
+  const [result, usualResult] = [own?.fact.value.result, usual?.fact.value.result];
+  if (usual === undefined || result === usualResult) return null;
+  return `${usual.fact.place} ${result === 'success' ? 'succeeds instead of getting' : `gets ${result} instead of`} ${usualResult}`;
+}
+
 function harmOfEffects(objection: Objection & { readonly kind: 'effects' }): string {
   const { trial, order, difference } = objection;
   const { schedule, calls } = trial.experiment;
   const { answers } = trial.outcome;
   const successes = successesOf(trial);
   const isOverlap = calls.length > 1 && (schedule.kind === 'overlap' || schedule.kind === 'together');
-  const harm = harmToData(difference, isOverlap && successes.length === calls.length) ?? 'the data differs';
+  const harm = harmOfResult(difference) ?? harmToData(difference, isOverlap && successes.length === calls.length) ?? 'the data differs';
   const error = isOverlap ? errorOfOverlap(objection) : null;
   if (error !== null) return `${error}, and ${harmToData(difference, false) ?? harm}`;
   const last = answers.at(-1);
@@ -143,7 +153,7 @@ function damageOf(objection: Objection): string {
 
 const CACHE_RACES = {
   'early-clear': 'the key is filled between its clearing and the commit',
-  'late-fill': 'the whole write comes between the read and the fill',
+  'late-fill': 'the key is filled after the commit with a value that was read before it',
 } as const;
 
 export function harmOf(objection: Objection): string {

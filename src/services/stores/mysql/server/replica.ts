@@ -79,6 +79,9 @@ export class MysqlReplica extends TemporaryReplica {
       LOG_FILE: file,
       LOG_POS: FIRST_EVENT_OFFSET,
       HEARTBEAT_PERIOD: 0,
+      // MariaDB 11.4 verifies the certificate by default, which fails for an account without a password.
+      SSL: 0,
+      SSL_VERIFY_SERVER_CERT: 0,
     };
     const assignments = Object.keys(options).map((name) => `${source}_${name} = ?`);
     await this.#onReplica(`CHANGE ${isMariadb ? '' : 'REPLICATION'} ${source} TO ${assignments.join()}`, Object.values(options));

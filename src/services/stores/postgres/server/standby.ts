@@ -5,12 +5,14 @@ import { createServer, Socket } from 'node:net';
 import { join } from 'node:path';
 import type { Client } from 'pg';
 import { giveToServer } from '../../../../clusters/adapters/index.ts';
-import type { Keeper, KeptProcess } from '../../shared/server.ts';
+import type { Keeper, KeptProcess, ServerSpec } from '../../shared/server.ts';
 import { connectTo, OpenStreams } from '../../shared/streams.ts';
 import { TemporaryReplica } from '../../shared/temporary-replica.ts';
 import { POSTGRES_PORT } from '../protocol/in-words.ts';
 import { USUAL_DATABASE } from './cluster.ts';
 import { connectSession } from './sessions.ts';
+
+type Settings = ServerSpec['settings'];
 
 /** For both servers. They override the user's settings. */
 export const REPLICATION_SETTINGS = {
@@ -25,6 +27,11 @@ export const REPLICATION_SETTINGS = {
   max_standby_streaming_delay: '1s',
 };
 
+/** A standby refuses serializable transactions, so it must not inherit that default. */
+export const settingsOfStandby = ({ default_transaction_isolation: level }: Settings): Settings =>
+  /serializable/i.test(String(level)) ? { default_transaction_isolation: 'repeatable read' } : {};
+
+const SESSION_OPTIONS = '-c default_transaction_isolation=read\\ committed';
 const RELAY_PORT = POSTGRES_PORT + 1;
 /** The primary sends only flushed WAL. The commit of this statement flushes all earlier WAL, and changes no data. */
 const FLUSH = "SELECT pg_logical_emit_message(true, 'lightcone', ''::text)";
@@ -32,7 +39,7 @@ const COUNT_WAITS = `SELECT count(*)::int FROM pg_stat_activity WHERE backend_ty
   AND (pid IN (SELECT pid FROM pg_locks WHERE NOT granted) OR ($1 AND wait_event IN ('PgSleep', 'WaitForWalReplay')))`;
 
 /** Starts a server in `folder` with these further settings. */
-type Launch = (folder: string, settings: { readonly [name: string]: string }) => Promise<KeptProcess>;
+type Launch = (folder: string, settings: Settings) => Promise<KeptProcess>;
 
 export const socketIn = (folder: string, port = POSTGRES_PORT): string => join(folder, `.s.PGSQL.${port}`);
 
@@ -74,8 +81,12 @@ export class Standby extends TemporaryReplica {
     return () => hasReplayed(flushed);
   }
 
-  protected closeSessions(): void {
+  override stop(): Promise<void> {
     this.#listener.close();
+    return super.stop();
+  }
+
+  protected closeSessions(): void {
     this.#streams.destroyAll();
     this.#sessions.clear();
   }
@@ -83,7 +94,7 @@ export class Standby extends TemporaryReplica {
   /** Returns the first value of the result. Connects on first use, and again after the connection has ended. */
   async #select(host: string, text: string, values: unknown[] = []): Promise<unknown> {
     const stream = (): Socket => this.#streams.add(new Socket());
-    const config = { host, port: POSTGRES_PORT, ssl: false, user: 'postgres', database: USUAL_DATABASE, stream };
+    const config = { host, port: POSTGRES_PORT, ssl: false, user: 'postgres', database: USUAL_DATABASE, stream, options: SESSION_OPTIONS };
     const forget = (): void => void (this.#sessions.get(host) === session && this.#sessions.delete(host));
     const session: Promise<Client> = this.#sessions.get(host) ?? connectSession(config, forget);
     this.#sessions.set(host, session);

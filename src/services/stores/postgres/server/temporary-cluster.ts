@@ -12,7 +12,7 @@ import { POSTGRES_PORT } from '../protocol/in-words.ts';
 import { type Cluster, type Credentials, USUAL_DATABASE } from './cluster.ts';
 import { startOnEmptyCluster } from './empty-cluster.ts';
 import { withSession } from './sessions.ts';
-import { REPLICATION_SETTINGS, Standby, socketIn } from './standby.ts';
+import { REPLICATION_SETTINGS, Standby, settingsOfStandby, socketIn } from './standby.ts';
 
 const ADMINISTRATOR: Credentials = { user: 'postgres' };
 
@@ -69,7 +69,8 @@ export async function openTemporaryCluster(database: ServerSpec, keeper: Keeper)
     // On SIGQUIT the server ends its children, which have sessions of their own, and removes its System V segment.
     return startServer(keeper, postgresProgram.title, command, () => probe(cwd), { signal: 'SIGQUIT', env: { PGHOST: cwd } });
   };
-  const replica = database.hasReplica ? new Standby(keeper, folder, launchIn) : undefined;
+  const launchStandby: typeof launchIn = (cwd, settings) => launchIn(cwd, { ...settingsOfStandby(database.settings), ...settings });
+  const replica = database.hasReplica ? new Standby(keeper, folder, launchStandby) : undefined;
   const launch = (): Promise<KeptProcess> => replica?.startWith(data, () => launchIn(folder)) ?? launchIn(folder);
   let server = await startOnEmptyCluster(keeper, binary, data, launch);
 
