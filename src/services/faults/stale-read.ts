@@ -4,7 +4,7 @@
  */
 import { intersects, joinUses } from '../dependencies/index.ts';
 import { type Answer, asksToTryAgain, type OperationCall, type ReplaySchedule } from '../experiments/index.ts';
-import type { ServiceStep } from '../steps/index.ts';
+import { hasEffect, type ServiceStep } from '../steps/index.ts';
 import type { CallFault, Trial } from './fault.ts';
 import { changeOf, diagnoseReplay, runReference, sendCall, settleAfter, stepsOfCall } from './replay.ts';
 
@@ -17,11 +17,14 @@ function callsUnderLag(calls: readonly OperationCall[], { changes }: ReplaySched
   return calls.filter(({ id, replays }) => id > at && id <= end && replays !== 'extra');
 }
 
-/** The reads from a replica, by the calls after the change, of data that the change has written. */
+/** The reads from a replica, after the change's first write, of data that the change has written. */
 function staleReadsOf(trial: Trial<ReplaySchedule>, at: number): readonly ServiceStep[] {
-  const { writes } = joinUses(stepsOfCall(trial, at));
+  const own = stepsOfCall(trial, at);
+  const { writes } = joinUses(own);
   const later = callsUnderLag(trial.experiment.calls, trial.experiment.schedule, at).flatMap(({ id }) => stepsOfCall(trial, id));
-  return later.filter(({ isOnReplica, reads }) => isOnReplica && intersects(reads, writes));
+  return [...own.slice(own.findIndex(hasEffect) + 1), ...later].filter(
+    ({ isOnReplica, reads }) => isOnReplica && intersects(reads, writes),
+  );
 }
 
 export const staleRead: CallFault<ReplaySchedule> = {
