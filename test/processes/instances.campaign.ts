@@ -1,4 +1,4 @@
-/** What one instance, cache, replica or event knows and another does not: each bug is found with its cause, and each fix passes. */
+/** Stale instances, caches and replicas, reordered webhooks and concurrent starts: each bug and its cause is found, and each fix passes. */
 import { describe, expect, it } from 'vitest';
 import { whyNoFence } from '../../src/services/real-runner/index.ts';
 import { BANNER, check, LOCAL_LOGIN, namesOf, ordersOn, PLANS, SEEDS, SETTINGS, UPLOADS } from './stale-services.ts';
@@ -6,8 +6,8 @@ import { BANNER, check, LOCAL_LOGIN, namesOf, ordersOn, PLANS, SEEDS, SETTINGS, 
 const quick = true;
 const suite = describe.skipIf(whyNoFence() !== null);
 
-suite('two instances against one', { timeout: 400_000 }, () => {
-  it('an answer that heals goes to review with its duration', async () => {
+suite('two instances compared with a single instance', { timeout: 400_000 }, () => {
+  it('an answer that is only temporarily stale goes to review with its duration', async () => {
     const result = await check(SETTINGS, 'expiring', 'deploy', { quick });
     expect(namesOf(result)).toEqual([]);
     expect(result.review).toMatchObject([{ excuse: 'old-answer', harm: expect.stringContaining('for up to 65 s') }]);
@@ -53,12 +53,12 @@ suite('two instances against one', { timeout: 400_000 }, () => {
 suite('a recorded request that fills a cache', { timeout: 400_000 }, () => {
   const [early, late] = ['early-clear', 'late-fill'].map((race) => `race:banner+getBanner:banner:${race}`);
 
-  it('races with the writer, and the narrower race has another name', async () => {
+  it('races with the writer, and early-clear and late-fill are separate findings', async () => {
     expect(namesOf(await check(BANNER, 'early', 'database-restart', { quick }))).toEqual([early, late]);
     expect(namesOf(await check(BANNER, 'late', 'database-restart', { quick }))).toEqual([late]);
   });
 
-  it('the usual fix ends the wider race', async () => {
+  it('clearing the key after the commit fixes early-clear', async () => {
     expect((await check(BANNER, 'late', 'database-restart', { only: early })).gone?.name).toBe(early);
   });
 
@@ -73,17 +73,17 @@ suite('a recorded request that fills a cache', { timeout: 400_000 }, () => {
 });
 
 suite('recorded webhooks', { timeout: 400_000 }, () => {
-  it('come in reverse order, and the report says what was taken for a webhook', async () => {
+  it('reversed events give a finding, and a note says which route was taken for a webhook', async () => {
     const { findings, notes } = await check(PLANS, 'bug', 'reorder');
     expect(findings).toMatchObject([{ name: 'event-order:billing:plans', cause: { kind: 'events out of order' } }]);
     expect(notes.join()).toContain('POST /billing was taken for a webhook because of its fields id and type');
   });
 
-  it('come twice', async () => {
+  it('a duplicate delivery gives a finding', async () => {
     expect(namesOf(await check(PLANS, 'repeating', 'reorder'))).toEqual(['redelivery:billing:bonuses']);
   });
 
-  it.each(['fixed', 'refusing'])('pass with a handler that is %s', async (mode) => {
+  it.each(['fixed', 'refusing'])('a handler in the mode %s gives no finding', async (mode) => {
     const result = await check(PLANS, mode, 'reorder');
     expect(namesOf(result)).toEqual([]);
     expect(result.places?.filter(({ kind }) => kind === 'order')).toMatchObject([{ state: 'tried' }]);

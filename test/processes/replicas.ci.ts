@@ -1,4 +1,4 @@
-/** Real read replicas: what leads to them, what a lag shows, and that they follow their primary through all restores. */
+/** Real read replicas: which addresses are routed to them, which bugs lag reveals, and replication across restores. */
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { whyNoFence } from '../../src/services/real-runner/index.ts';
 
@@ -26,7 +26,7 @@ const STORES = {
       const [{ gtid }] = await primary(\`SELECT @@GLOBAL.\${variable} AS gtid\`);
       await replica(\`SELECT \${wait}('\${gtid}')\`);`,
     isReadOnly: '@@read_only',
-    // A restore must not fire it on the replica.
+    // A restore must not fire this trigger on the replica.
     trigger: 'CREATE TRIGGER noted AFTER DELETE ON notes FOR EACH ROW UPDATE stock SET amount = 0;',
   },
 };
@@ -85,7 +85,7 @@ async function open(program: ReturnType<typeof programOf>, isFenced = true) {
 const UNTOUCHED = { readonly: 1, amount: 100, notes: 0, write: expect.stringMatching(/read-only/) };
 
 describe.skipIf(whyNoFence() !== null).each(['postgres', 'mysql'] as const)('a replica of %s', { timeout: 240_000 }, (kind) => {
-  it('a search finds a stale read and a lost update, and passes a wait for the log position and a read from the primary', async () => {
+  it('a search finds a stale read and a lost update, but accepts a wait for the log position and a read from the primary', async () => {
     const more = { replicas: { [kind]: 1 }, nodes: 1 };
     const program = programOf(kind, ['stale', 'waiting', 'sticky', 'buy'], more, 'process.env.DATABASE_REPLICA_URL');
     const { findings, gaps } = await search(program, { interruptions: ['lag'], reduction: 'strongest' });
@@ -111,7 +111,7 @@ describe.skipIf(whyNoFence() !== null).each(['postgres', 'mysql'] as const)('a r
     const waiting = ask('waiting');
     const startMs = performance.now();
     expect(await session.waiting.until(() => false, 100)).toBe(false);
-    // A request that is taken for busy delays the limit by a minute.
+    // If the waiting request were mistaken for a busy request, `until` would return a minute late.
     expect(performance.now() - startMs).toBeLessThan(30_000);
     replication?.release();
     expect([await waiting, await ask('state')]).toMatchObject(['found', { notes: 1 }]);
@@ -135,7 +135,7 @@ describe.skipIf(whyNoFence() !== null).each(['postgres', 'mysql'] as const)('a r
   });
 });
 
-describe.skipIf(whyNoFence() !== null)('a replica beside unusual settings and statements', { timeout: 120_000 }, () => {
+describe.skipIf(whyNoFence() !== null)('a replica with unusual settings and statements', { timeout: 120_000 }, () => {
   const url = 'process.env.DATABASE_REPLICA_URL';
 
   it('a standby works if transactions are serializable by default, and `setup` can copy its database', async () => {

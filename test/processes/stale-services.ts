@@ -9,11 +9,11 @@ import { programIn, requireOf, search, writeProject } from './projects.ts';
 
 export interface StaleService {
   readonly schema: string;
-  /** Runs before the service listens. It has `sql`, `pool`, `redis`, `replica` and `MODE`. */
+  /** Runs before the service listens. This code can use `sql`, `pool`, `redis`, `replica` and `MODE`. */
   readonly start?: string;
-  /** The members of an object, by method and first segment. Each gets `body`, `id`, `request` and `response`, and returns a status or a body. */
+  /** Handlers keyed by method and first path segment. Each gets `{ body, id, request, response }`, and returns a status or a body. */
   readonly routes: string;
-  /** A module with `send(path, body, headers)`. */
+  /** The client's script, which can call `send(path, body, headers)`. */
   readonly client: string;
   readonly definition?: { readonly databases?: readonly string[]; readonly replicas?: object };
 }

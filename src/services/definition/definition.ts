@@ -55,7 +55,7 @@ export interface ServiceDefinition extends StartFields {
   readonly databases?: readonly DatabaseName[];
   /**
    * Real replicas of the databases, which lag and fail over: `{ postgres: 1 }`. `DATABASE_URL` and `REDIS_URL` then follow the primary,
-   * and `DATABASE_REPLICA_URL` and `REDIS_REPLICA_URL` lead to a replica. On real processes, PostgreSQL and MySQL get one replica, which lags.
+   * and `DATABASE_REPLICA_URL` and `REDIS_REPLICA_URL` lead to a replica. Real processes get one lagging PostgreSQL or MySQL replica.
    */
   readonly replicas?: ReplicasDefinition;
   /** The settings of the database servers, the databases and users that they hold, and further addresses that lead to them. */

@@ -18,9 +18,9 @@ export interface OperationCall {
   readonly variant: number;
   /** Of a recorded request that is not sent as it was recorded. */
   readonly variation?: Variation;
-  /** In a replay of the whole recording: the call sends the `next` recorded request, or an `extra` view. */
+  /** In a replay of the whole recording: the call sends the `next` recorded request, or an `extra` read-only request. */
   readonly replays?: 'next' | 'extra';
-  /** In such a replay: the request only reads. */
+  /** In a replay of the whole recording: the request only reads. */
   readonly isView?: true;
   /** Counts the instances that clients ask, from 0, and beyond these the further workers of their clusters. */
   readonly instance: number;
@@ -159,12 +159,12 @@ export interface ReplaySchedule {
   readonly kind: 'replay';
   /** The name of a fault in `FAULTS`. */
   readonly fault: 'other-instance' | 'restart' | 'eviction' | 'stale-read';
-  /** The ids of the calls that change data, and of those among them that the fault disturbs. */
+  /** `changes` has the ids of the calls that change data. `at` has the ids of the changes that the fault disturbs. */
   readonly changes: readonly number[];
   readonly at: readonly number[];
-  /** The run has the timing that the fault gives, but not the fault. */
+  /** The run is the baseline: it has the same timing, but the fault is not injected. */
   readonly isReference?: true;
-  /** The time after each disturbed call. */
+  /** The pause after each disturbed call. */
   readonly pauseMs?: number;
   /** An instance does not see the files that another instance writes. */
   readonly hasOwnDisks?: true;
@@ -334,7 +334,7 @@ export interface Outcome {
   };
   /** With `hasOwnDisks`: the files that the disturbed call has written, and that the other instance lacks. */
   readonly localFiles?: readonly string[];
-  /** Present for a schedule of the kind `start`: the number of rows in each table, and why an instance has not started. */
+  /** Present for a schedule of the kind `start`: the number of rows in each table, and the reason if an instance failed to start. */
   readonly started?: { readonly rowCounts: { readonly [table: string]: number }; readonly failure: string | null };
   /** Present in a program with `prepare`. */
   readonly prepared?: {
@@ -361,7 +361,7 @@ export function hasMissedAim({ schedule }: Experiment, { hit, redelivery }: Outc
   return ('aim' in schedule || schedule.kind === 'overlap' || (schedule.kind === 'together' && schedule.slowRows !== undefined)) && !hit;
 }
 
-/** Whether the experiment runs the whole recording or the whole start, and so needs newly started processes. */
+/** Whether the experiment replays the whole recording or the services' startup, and so needs newly started processes. */
 export const isWholeRun = ({ schedule }: Experiment): boolean => schedule.kind === 'replay' || schedule.kind === 'start';
 
 /** Whether a call is held for a while before anything else runs. The call may then hit a timeout of the service. */

@@ -12,11 +12,11 @@ export interface StartingState {
 
 /** A request that another system sends at least once, and in any order. */
 export interface Webhook {
-  /** What it was recognized by, such as `its header stripe-signature`. */
+  /** The evidence that the request is a webhook, such as `its header stripe-signature`. */
   readonly sign: string;
   /** Equal for the events about one object. Absent if the event names no object. */
   readonly object?: string | undefined;
-  /** The fields with its times and versions, by their paths. */
+  /** The event's timestamps and version numbers, by field path. */
   readonly clocks: { readonly [path: string]: string };
 }
 
@@ -29,7 +29,7 @@ export interface ReplayedRequest {
   readonly request: string;
   /** A `view` only reads. `other` is a write that was refused or is skipped. */
   readonly role: 'change' | 'view' | 'other';
-  /** Present for a view that is added: to warm the other instance, after the change that it precedes, or at the end. */
+  /** Marks an added view. `warming` fills the other instance's caches, `again` repeats a view after a change, `last` runs at the end. */
   readonly extra?: 'warming' | 'again' | 'last' | undefined;
   /** Equal for the requests of one session. Empty without any cookie, token or header that names a user. */
   readonly client: string;

@@ -54,7 +54,7 @@ export type Ability =
   | 'start'
   | 'skip-time';
 export const REAL_TIME_ABILITIES: readonly Ability[] = ['kill', 'reset', 'fail', 'jobs', 'together', 'slow-rows', 'redelivery'];
-/** The abilities that real processes have only for some programs: with a recording, and with a start that writes. */
+/** The abilities that real processes have only for some programs: `replay` needs a recording, `start` a startup that writes data. */
 export const PROGRAM_ABILITIES: readonly Ability[] = ['replay', 'start'];
 /** The additional abilities of real processes when time can be skipped. */
 export const SKIPPED_TIME_ABILITIES: readonly Ability[] = ['stall', 'timeout', 'periodic'];

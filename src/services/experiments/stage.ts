@@ -77,16 +77,16 @@ export interface Stage {
     drain(): Promise<void>;
     /** Kills all instances, and starts them again. */
     restart(): Promise<void>;
-    /** Shows the files of that instance, and hides what the others have written. Resolves with the paths that this changes. */
+    /** Switches to that instance's files, and hides the other instances' writes. Resolves with the paths that differ. */
     useDiskOf(instance: number): Promise<readonly string[]>;
   };
   /** Present with the ability `start`. */
   readonly starts?: {
-    /** Stops the instances that clients ask, on the databases that `setup` has left. */
+    /** Stops the instances that serve clients, and resets the databases to their state after `setup`. */
     clear(): Promise<void>;
-    /** Resolves with null when the instance is ready, or else with the reason for which it has not started. */
+    /** Resolves with null when the instance is ready, or else with the reason why it failed to start. */
     start(instance: number): Promise<string | null>;
-    /** Comes last. Resolves with the number of rows in each table. */
+    /** Must be called last. Resolves with the number of rows in each table. */
     countRows(): Promise<{ readonly [table: string]: number }>;
   };
   /** Waits for `ms` only, so a statement or request may still be running afterwards. */

@@ -1,4 +1,4 @@
-/** After a change, a shared cache loses the entries that views have filled. The later answers have to be the same as with those entries. */
+/** After a change, evicts the entries that read-only requests have put in a shared cache. The eviction must not affect later answers. */
 import type { OperationCall } from '../experiments/index.ts';
 import { hasEffect, type ServiceStep } from '../steps/index.ts';
 import { hasKeys } from '../stores/index.ts';
@@ -7,7 +7,7 @@ import { changeOf, changesToTry, firstDifferenceOf, type Replay, replayFault, ru
 
 const scopeOf = (): ReplayScope => ({ isReferenceWrong: true });
 
-/** The writes by which a safe request has stored a key after it has missed that key and has read a database. */
+/** Returns the cache fills: writes in which a read-only request stores a key, after a cache miss and a database read. */
 function fillsIn(steps: readonly ServiceStep[], isView: (id: number) => boolean): readonly ServiceStep[] {
   return steps.filter((fill, i) => {
     if (!hasKeys(fill.peer) || !hasEffect(fill) || !isView(Number(fill.call))) return false;

@@ -101,11 +101,11 @@ export interface CallFault<S extends Schedule = Schedule> extends Fault {
   /**
    * `interrupts`: the call may fail, and is then retried. `repeats`: a request is redelivered, which requires `atLeastOnce`.
    * `delays`: a job of the call runs after a second call.
-   * `waits`: only time passes. `replays`: the whole recording or the whole start runs again. For these two, the cases are generated once
-   * per program, not per operation.
+   * `waits`: only time passes. `replays`: the whole recording or the startup runs again. For `waits` and `replays`, the cases are
+   * generated once per program, not per operation.
    */
   readonly effect: 'interrupts' | 'repeats' | 'delays' | 'waits' | 'replays';
-  /** One fix ends all its findings, so they are reported as one. */
+  /** All findings of this fault have the same fix, so they are reported as a single finding. */
   readonly hasOneCause?: true;
   /** If undefined, the fault's findings are named like those of an overlap. */
   readonly findingKind: (typeof faultFindingKinds)[number] | undefined;
@@ -200,11 +200,11 @@ export interface FaultSearch extends Attempts {
 
 /** Which parts of two replays are compared. */
 export interface ReplayScope {
-  /** Names as in the `writes` of a step. */
+  /** The tables and keys that are not compared, named as in a step's `writes`. */
   readonly ignoredData?: readonly string[];
   /** The calls whose answers are compared. Absent: all. */
   readonly comparedIds?: readonly number[];
-  /** The fault brings the right answer to light, so the report describes the undisturbed run as wrong. */
+  /** The run with the fault gives the correct answer, so the report describes the undisturbed run as wrong. */
   readonly isReferenceWrong?: boolean;
 }
 
@@ -215,7 +215,7 @@ export interface ReplayDifference<Objection> {
   readonly hasWrongData: boolean;
   /** The tables, keys, hosts and requests that differ. */
   readonly places: readonly string[];
-  /** `remark` ends the headline. */
+  /** `remark` is appended to the finding's headline. */
   objection(remark?: string): Objection;
 }
 
@@ -225,12 +225,12 @@ export interface Replays {
   readonly requests: readonly ReplayedRequest[];
   readonly experiment: Experiment;
   readonly isQuick: boolean;
-  /** Clients can ask two instances. */
+  /** At least two instances serve clients. */
   readonly hasTwoFronts: boolean;
   /** A fault has found that a login lives in the memory of one instance. */
   needsOneInstance: boolean;
   compare(trial: Trial, reference: Trial, scope?: ReplayScope): Work<ReplayDifference<unknown> | null>;
-  /** Judges a replay, unless it differs only where an earlier replay has differed. */
+  /** Judges a replay, unless earlier replays have already shown all of its differences. */
   attempt(replay: Trial<ReplaySchedule>['experiment'], scopeOf?: (trial: Trial, reference: Trial) => ReplayScope): Work<void>;
 }
 
@@ -255,10 +255,10 @@ export interface Oracle<Objection> {
   expectEffectsOf(reference: Trial): Work<Objection | null>;
   /** Expects that a late job neither undoes what the second call did in `reference`, nor fails. */
   expectLaterChangesKept(reference: Trial): Work<Objection | null>;
-  /** Expects the data of `inOrder`. What the `older` event alone adds or sends may be missing, because a handler may skip that event. */
+  /** Expects the data of `inOrder`. The inserts and calls of the `older` event may be missing, because a handler may skip that event. */
   expectEndStateOf(inOrder: Trial, older: Trial): Work<Objection | null>;
   compareReplays(trial: Trial, reference: Trial, scope?: ReplayScope): Work<ReplayDifference<Objection> | null>;
-  /** Whether minutes can pass quickly. */
+  /** Whether the runner can skip time, so that long pauses are cheap. */
   readonly skipsTime: boolean;
   /** Whether a difference of this kind goes to review. If so, the fault raises no objection. */
   excuses(id: 'old-answer'): boolean;

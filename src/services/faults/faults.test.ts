@@ -207,7 +207,7 @@ it.each([
   ['about another object', { object: 'plan_2', clocks: { created: '2' } }, 0],
   ['with the same time', { object: 'plan_1', clocks: { created: '1' } }, 0],
   ['without a time', { object: 'plan_1', clocks: {} }, 0],
-])('two events %s are swapped or left in order', (_, later, count) => {
+])('two events are swapped only if they can be ordered: events %s', (_, later, count) => {
   const events = { pay: { object: 'plan_1', clocks: { created: '1' } }, cancel: later };
   const cancel = { operation: 'cancel', needs: [], data: { reads: [], writes: [] }, hasChoices: false, isReader: false };
   const webhookOf = (name: string) => ({ sign: 'its route', ...events[name as 'pay'] });

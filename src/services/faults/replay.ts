@@ -6,7 +6,7 @@ import type { BlameableSteps, CallFault, FaultCause, FaultDiagnosis, FaultSearch
 
 export type Replay = Trial<ReplaySchedule>['experiment'];
 
-/** Each outlasts a usual lifetime of cache entries. An old answer that outlasts the last pause is a finding. */
+/** Each pause is just longer than a common cache TTL. An answer that is still stale after the longest pause is a finding. */
 const PAUSES_MS = [2000, 11_000, 65_000, 320_000, 970_000];
 const LONGEST_REAL_PAUSE_MS = 11_000;
 /** A quick search looks for the cause of a difference among this many changes. */
@@ -27,7 +27,7 @@ export const changeOf = ({ calls, schedule }: Pick<Replay, 'calls' | 'schedule'>
 
 export const stepsOfCall = ({ outcome }: Trial, id: number): readonly ServiceStep[] => outcome.steps.filter(({ call }) => call === `${id}`);
 
-/** Without a pause, all faults share this run. */
+/** Returns the undisturbed replay on one instance. Without a pause, all faults share that run. */
 export function referenceOf({ calls, schedule: { changes, at, pauseMs }, ...experiment }: Replay): Replay {
   const schedule = {
     kind: 'replay',
@@ -70,16 +70,16 @@ export function* runReference(search: FaultSearch): Work<Trial<ReplaySchedule> |
 }
 
 /**
- * The changes to disturb one by one, in their order. The suspects are the latest changes before the call `wrongId`. A whole search adds
+ * Returns the changes to disturb one by one, in order. The suspects are the latest changes up to the call `wrongId`. A full search adds
  * the first and the last change of each route.
  */
 export function changesToTry({ replays: { requests, isQuick } }: FaultSearch, changes: readonly number[], wrongId = 0): readonly number[] {
   const suspects = changes.filter((id) => id <= wrongId).slice(-MOST_SUSPECTS);
-  const standsForRoute = (id: number): boolean => {
+  const isFirstOrLastOfRoute = (id: number): boolean => {
     const alike = changes.filter((other) => requests[other - 1]?.kind === requests[id - 1]?.kind);
     return id === alike[0] || id === alike.at(-1);
   };
-  return changes.filter((id) => suspects.includes(id) || (!isQuick && standsForRoute(id)));
+  return changes.filter((id) => suspects.includes(id) || (!isQuick && isFirstOrLastOfRoute(id)));
 }
 
 /** Runs the replay without judging it. Returns the id of its first wrong answer, Infinity if only data differs, or else undefined. */
@@ -94,7 +94,7 @@ export function* firstDifferenceOf(
   return difference === null ? undefined : (difference.wrongIds[0] ?? Number.POSITIVE_INFINITY);
 }
 
-/** Blames the change, the instance's earlier read of the same data, and the step or answer that rests on that read. */
+/** Blames the change, the instance's earlier read of the same data, and the step or answer that depends on that read. */
 export function diagnoseReplay(kind: FaultCause, { isDamaging, wrongId }: BlameableSteps, trial: Trial<ReplaySchedule>): FaultDiagnosis {
   const [{ calls }, { steps }, change] = [trial.experiment, trial.outcome, changeOf(trial.experiment) as OperationCall];
   const harmful = steps.find((step) => Number(step.call) > change.id && hasEffect(step) && isDamaging(step));
@@ -129,7 +129,7 @@ function* judgeReplay<Objection>(fault: ReplayFault, trial: Trial<ReplaySchedule
   let healedMs: number | undefined;
   for (const ms of PAUSES_MS.filter((each) => oracle.skipsTime || each <= LONGEST_REAL_PAUSE_MS).reverse()) {
     const later = yield* compareAfter(fault, trial.experiment, oracle, ms);
-    // A pause that outlasts a login makes both runs fail alike.
+    // If a login expires during the pause, both runs fail in the same way, which proves nothing.
     if (later.successes !== usual) continue;
     if (later.difference === null) healedMs = ms;
     else if (healedMs !== undefined) break;

@@ -3,7 +3,7 @@ import { hasEffect } from '../steps/index.ts';
 import type { ReplayScope, Trial } from './fault.ts';
 import { changeOf, changesToTry, replayFault, runReference } from './replay.ts';
 
-/** A start writes data of its own, and a killed process does not flush what it collects for a timer. */
+/** Ignores background writes outside jobs: a startup writes its own data, and a killed process loses the writes it has buffered. */
 function scopeOf(...trials: readonly Trial[]): ReplayScope {
   const steps = trials.flatMap(({ outcome }) => outcome.steps);
   return { ignoredData: steps.flatMap((step) => (step.isBackground && step.job === undefined && hasEffect(step) ? step.writes : [])) };

@@ -8,7 +8,7 @@ import { hasEffect, type ServiceStep } from '../steps/index.ts';
 import type { CallFault, Trial } from './fault.ts';
 import { changeOf, diagnoseReplay, runReference, sendCall, settleAfter, stepsOfCall } from './replay.ts';
 
-/** A shorter value may be in an answer by chance. */
+/** The minimum length of a value to look for in answers. A shorter value may match by chance. */
 const SHORTEST_VALUE = 2;
 
 /** The calls after the change `at` that may run during the lag. */
@@ -40,7 +40,7 @@ export const staleRead: CallFault<ReplaySchedule> = {
     const reference = isQuick ? null : yield* runReference(search);
     if (reference === null) return;
     const { changes } = reference.experiment.schedule;
-    // A view that is sent again has the cookies from before the change, so it would lack those that keep it on the primary.
+    // A repeated view has the cookies from before the change, so it would lack a cookie that pins its client to the primary.
     const calls = reference.experiment.calls.filter(({ id }) => !['warming', 'again'].includes(requests[id - 1]?.extra ?? ''));
     const tried = new Set<string>();
     for (const at of changes) {
@@ -64,7 +64,7 @@ export const staleRead: CallFault<ReplaySchedule> = {
     let endMs = Number.POSITIVE_INFINITY;
     for (const call of calls) {
       if (call.id === at && !schedule.isReference) await stage.delayReplication(lagMs);
-      // A sleep ends the lag. A client that stays on the primary for a while may leave it after that time, so the lag must be over by then.
+      // `sleep` ends the lag. A client may be pinned to the primary only briefly, so the lag must not last longer than `lagMs`.
       if (lagging.indexOf(call) > 0 && stage.nowMs > endMs) await stage.sleep(0);
       answers.push(await sendCall(stage, call));
       if (call.id === at) endMs = stage.nowMs + lagMs;

@@ -8,7 +8,7 @@ const MOST_HOLDS = 5;
 
 const inserts = ({ accesses }: ServiceStep): boolean => accesses.some(({ action }) => action === 'insert');
 
-/** The writes that follow a check: the first of them, then the inserts, then the others. A look at the catalog is a check, but no step. */
+/** Returns the first write, then the writes that follow a read, inserts first. The first write may follow an unrecorded catalog query. */
 function checkedWritesIn(path: readonly ServiceStep[]): readonly ServiceStep[] {
   const steps = path.filter((step) => step.kind === 'read' || (changesDatabase(step) && !/\bIF (NOT )?EXISTS\b/i.test(step.text)));
   const [first, ...later] = steps.filter((step, i) => step.kind !== 'read' && (i === 0 || steps[i - 1]?.kind === 'read'));
@@ -30,7 +30,7 @@ export const startTogether: CallFault<StartSchedule> = {
     const steps = search.stepsOf(yield* search.run(experiment));
     const checks = checkedWritesIn(steps.filter(({ node }) => node === steps[0]?.node));
     if (checks.length > MOST_HOLDS)
-      search.addLimit(`a second start during ${checks.length - MOST_HOLDS} of the first start's ${checks.length} checks`);
+      search.addLimit(`a concurrent start before ${checks.length - MOST_HOLDS} of the ${checks.length} check-then-write steps at startup`);
     for (const step of checks.slice(0, MOST_HOLDS))
       yield* search.attempt({ ...experiment, schedule: { kind: 'start', aim: aimBefore(steps, step) } });
   },

@@ -60,11 +60,11 @@ export const interruptedJobOf = ({ schedule }: Experiment): string | undefined =
 export const isKindOfRepetition = (kind = ''): boolean =>
   CALL_FAULTS.some(({ effect, findingKind }) => effect === 'repeats' && findingKind === kind);
 
-/** Whether findings of this kind come from a replay of the whole recording or the whole start. Their names have no operations. */
+/** Whether findings of this kind come from a replay of the whole recording or of the startup. Their names have no operations. */
 export const isKindOfReplay = (kind = ''): boolean =>
   CALL_FAULTS.some(({ effect, findingKind }) => effect === 'replays' && findingKind === kind);
 
-/** Whether these faults ask for recorded webhooks to be delivered at least once. */
+/** Whether these faults enable the redelivery and reordering of recorded webhooks. */
 export const repeatsWebhooks = (names: readonly string[]): boolean => names.includes(swap.name);
 
 /** The names of the faults that these entries of `faults` enable. With `abilities`, only faults that the runner supports. */

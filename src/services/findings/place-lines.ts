@@ -16,7 +16,7 @@ const KINDS = {
   restart: 'a restart after the change',
   eviction: 'an empty cache after the change',
   lag: 'a lagging replica after the change',
-  start: 'a second start before the write',
+  start: 'the start of a second instance before the write',
   order: 'the late arrival of the change',
 } as const;
 

@@ -43,9 +43,9 @@ interface FunctionStep {
 /** `label` is how the output names the step. */
 export type RealSetupStep = { readonly label: string } & (Launch | FunctionStep);
 
-/** What leads to the read replica of a database. */
+/** The addresses that are routed to a database's read replica. */
 export interface ReplicaRoutes {
-  /** The number of replicas that the services are told of. One real replica stands for all. */
+  /** The number of replicas that the services see. A single real replica serves all their addresses. */
   readonly count: number;
   /** The environment variables whose addresses are replaced with the replica's. */
   readonly variables: readonly string[];

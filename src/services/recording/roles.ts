@@ -29,9 +29,9 @@ const TOKEN_PARAMETER = /[?&]\w*(token|code|signature)=[^&]{6}/i;
 /** Of the reading requests of one kind that change data, so many become operations. */
 const MOST_PATHS = 3;
 
-/** A reading request keeps such a key for its own sake, and not as a copy of stored data. */
-const NO_CACHE = /sess|rate|limit|throttl|lock|csrf|nonce/i;
-/** Of the reading requests that fill one cache, so many become operations. */
+/** Matches keys that reading requests write but that are not cached data, such as sessions and rate limits. */
+const NON_CACHE_KEY = /sess|rate|limit|throttl|lock|csrf|nonce/i;
+/** The maximum number of reading requests per cache that become operations. */
 const MOST_FILLS = 4;
 
 const keyOf = ({ kind, place }: Effect): string => `${kind} ${place}`;
@@ -47,7 +47,7 @@ export class Roles {
   /** For each effect of a reading request: the first requests that had it, by their kinds and paths. */
   readonly #readers = new Map<string, Map<string, Map<string, Entry>>>();
   readonly #firstReaders = new Map<string, Entry>();
-  /** For each cache: the first request that filled it after each kind of write. */
+  /** For each cache: the first request that filled that cache after each kind of write. */
   readonly #fills = new Map<string, Map<string, Entry>>();
   #latestWrite = '';
   /** The paths of the links in mail that have a token. */
@@ -96,7 +96,7 @@ export class Roles {
     if (isAction) this.#latestWrite = kind;
     for (const effect of isAction ? [] : effects) {
       const fills = getOrCreate(this.#fills, keyOf(effect), () => new Map());
-      if (effect.kind === 'cache' && !NO_CACHE.test(effect.place) && fills.size < MOST_FILLS)
+      if (effect.kind === 'cache' && !NON_CACHE_KEY.test(effect.place) && fills.size < MOST_FILLS)
         getOrCreate(fills, this.#latestWrite, () => entry);
       const paths = getOrCreate(
         getOrCreate(this.#readers, keyOf(effect), () => new Map()),

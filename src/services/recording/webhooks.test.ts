@@ -25,8 +25,8 @@ it.each([
   ['an API client has signed', requestOf('POST /transfers', { amount: 5 }, { 'x-api-key': 'k', 'x-signature': 'ab' })],
   ['manages a webhook', requestOf('POST /webhooks/5/rotate-secret', {})],
   ['is a slash command', requestOf('POST /slack', 'command=%2Fpay&trigger_id=1', { 'x-slack-signature': 'ab' })],
-  ['is no POST', requestOf('PUT /webhooks/1', EVENT)],
-])('a request that %s is no webhook', (_, request) => {
+  ['is not a POST', requestOf('PUT /webhooks/1', EVENT)],
+])('a request that %s is not a webhook', (_, request) => {
   expect(webhookOf(request)).toBeUndefined();
 });
 
@@ -41,13 +41,13 @@ it('the object of an event is the outermost id of its payload, and its clocks ar
 });
 
 it.each([
-  ['its user', { user: { id: 1 }, project: { id: 2 }, object_attributes: { id: 30, updated_at: '2026' } }, 'object_attributes.updated_at'],
+  ['a user id', { user: { id: 1 }, project: { id: 2 }, object_attributes: { id: 30, updated_at: '2026' } }, 'object_attributes.updated_at'],
   [
     'an envelope of lists',
     { entry: [{ id: 1, changes: [{ value: { statuses: [{ id: 30, status: 'read', timestamp: '2026' }] } }] }] },
     'entry.changes.value.statuses.timestamp',
   ],
   ['the time of a booking', { booking: { id: 30, start_time: '2027', version: 2026 } }, 'booking.version'],
-])('the object and the clock of an event are found despite %s', (_, body, clock) => {
+])('the object id and the time or version of an event are found despite %s', (_, body, clock) => {
   expect(webhookOf(requestOf('POST /hooks', body))).toEqual({ sign: 'its route', object: '30', clocks: { [clock]: '2026' } });
 });

@@ -7,9 +7,9 @@ import type { PlannedRequest } from './replay/plan.ts';
 import { splitWords } from './route-words/words.ts';
 
 const SIGNATURE_HEADER = /signature|hmac|^(svix|webhook)-id$|^x-(\w+-)?(webhook|delivery)|^x-git(hub|lab|ea)-(event|delivery)/;
-/** Clients of an API may sign their requests too, but they also send such a header. */
+/** Clients of an API may sign their requests too, but they also send one of these headers. */
 const CLIENT_HEADER = /^(authorization|(x-)?api-?key)$/;
-/** A number after that word is the id of a webhook that a user manages. */
+/** Excludes paths such as `/webhooks/5`, where the number is the id of a webhook that a user manages. */
 const WEBHOOK_ROUTE = /(^|[^a-z])((web)?hooks?|ipn)($|[^a-z])(?!\d+(\/|$))/i;
 const EVENT_TYPE = /^(type|event|event (type|name|code)|topic|notification type)$/;
 const EVENT_ID = /^((event|notification|message|delivery) )?(id|uuid)$/;
@@ -17,9 +17,9 @@ const MEDIA_TYPE = /^(application|audio|font|image|text|video)\//;
 const CLOCK = /^(version|revision|sequence( number)?|seq|timestamp|time|ts|date|created|updated|modified)$|\b(at|time|timestamp|version)$/;
 /** These times describe the object, and say nothing about the order of its events. */
 const OTHER_TIME = /\b(starts?|ends?|expir\w+|due|scheduled|renews|until|next|api)\b/;
-/** The ids of who has sent or caused an event. */
+/** Matches id fields that name an event's sender or actor, and not its object. */
 const PARTY = /(^|[._])(user|actor|sender|author|team|account|app|installation|organization|project|repository|phone_number)[._]?id$/i;
-const MOST_DEPTH = 5;
+const MAX_DEPTH = 5;
 
 interface Field {
   readonly path: string;
@@ -31,7 +31,7 @@ interface Field {
 
 function fieldsOf(value: unknown, parent = '', depth = 0): readonly Field[] {
   if (Array.isArray(value) && value.length === 1) return fieldsOf(value[0], parent, depth);
-  if (!isObject(value) || depth > MOST_DEPTH) return [];
+  if (!isObject(value) || depth > MAX_DEPTH) return [];
   return Object.entries(value).flatMap(([key, each]) =>
     typeof each === 'string' || typeof each === 'number'
       ? { path: parent + key, name: splitWords(key).join(' '), value: String(each), depth }
@@ -41,18 +41,18 @@ function fieldsOf(value: unknown, parent = '', depth = 0): readonly Field[] {
 
 /**
  * The id of the event's payload, such as `data.object.id`, or else the first other id. A bare `id` beside a type names the event.
- * An id beside a status comes first, because an envelope may have an id of its own.
+ * An id beside a `status` field is preferred, because an envelope may have an id of its own.
  */
 function objectIn(fields: readonly Field[], hasType: boolean): string | undefined {
   const isOfEvent = ({ name, depth }: Field): boolean => EVENT_ID.test(name) && (name.includes(' ') || (depth === 0 && hasType));
   const ids = fields.filter((field) => /\b(id|uuid|number|reference|ref|sku)$/.test(field.name) && !isOfEvent(field));
   const hasStatus = ({ path }: Field): boolean => fields.some((other) => other.path === path.replace(/[^.]*$/, 'status'));
   const rankOf = (field: Field): number =>
-    PARTY.test(field.path) ? 2 * MOST_DEPTH : field.name !== 'id' ? MOST_DEPTH + 1 : hasStatus(field) ? -1 : field.depth;
+    PARTY.test(field.path) ? 2 * MAX_DEPTH : field.name !== 'id' ? MAX_DEPTH + 1 : hasStatus(field) ? -1 : field.depth;
   return ids.toSorted((a, b) => rankOf(a) - rankOf(b) || a.depth - b.depth)[0]?.value;
 }
 
-/** What shows that a POST without a login is a webhook, or undefined. */
+/** Returns the evidence that a POST without a login is a webhook, or undefined. */
 function signOf({ headers, path }: RequestMessage, top: readonly Field[]): string | undefined {
   const [type, id] = [EVENT_TYPE, EVENT_ID].map((pattern) => top.find(({ name }) => pattern.test(name)));
   const isOfClient = headers.some(([name]) => CLIENT_HEADER.test(name));
@@ -65,7 +65,7 @@ function signOf({ headers, path }: RequestMessage, top: readonly Field[]): strin
   return WEBHOOK_ROUTE.test(pathnameOf(path)) && !registersHook ? 'its route' : undefined;
 }
 
-/** Undefined for any other request. A request with a login comes from a user, who may only manage webhooks. */
+/** Returns undefined if the request is not a webhook. A request with a login comes from a user, so it is never a webhook. */
 export function findWebhook({ entry: { request }, origins, isRefused, isLogin }: PlannedRequest): Webhook | undefined {
   const hasLogin = cookiesOf(request).size > 0 || [...origins.keys()].some((slot) => slot.startsWith('header authorization'));
   if (request.method !== 'POST' || hasLogin || isRefused || isLogin) return undefined;

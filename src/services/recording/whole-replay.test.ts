@@ -25,7 +25,7 @@ it('a page is only sent again at the end', () => {
   expect(sequenceOf(page, save)).toEqual(['GET /old', 'POST /settings', 'GET /old last']);
 });
 
-it('a view is not sent before the change that gives it its id', () => {
+it('a view is not sent before the change that creates the id in its path', () => {
   const create = entryOf(requestOf('POST /orders', { item: 'lamp' }), answerOf({ id: 'ord_8f3KxQ92mZ' }));
   expect(sequenceOf(create, get('/orders/ord_8f3KxQ92mZ'))[0]).toBe('POST /orders');
 });
@@ -36,7 +36,7 @@ it('a recording keeps each view once between two writes, without assets and heal
   expect(kept).toEqual(['/settings', '/settings', '/settings']);
 });
 
-it('a recording of a private copy keeps no view whose address may hold stored data', () => {
+it('a recording of a private copy keeps no view whose URL may contain stored data', () => {
   const views = ['/users/mildred', '/search?q=mildred', '/users/7'].map((path) => get(path, { lookedUpValues: ['mildred', '7'] }));
   expect(entriesToKeep([...views, save]).map(({ reduced }) => reduced.request.path)).toEqual(['/users/7', '/settings']);
 });

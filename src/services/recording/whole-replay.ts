@@ -1,5 +1,5 @@
 /**
- * The whole recording as one sequence of requests, with its views.
+ * The whole recording as one sequence of requests, including its views (read-only requests).
  *
  * A developer may look at the data only before a change or only after it. So the views around each change are sent on both sides of that
  * change, and the latest views are sent once more at the end.
@@ -17,7 +17,7 @@ const MOST_LAST_VIEWS = 12;
 
 const isView = ({ isAction, hasOwnEffects }: PlannedRequest): boolean => !isAction && !hasOwnEffects;
 
-/** A page is only repeated at the end, because it may renew the token of a form. Its status is compared, but not its text. */
+/** An HTML page is only repeated at the end, because it may renew a form's token. Its status is compared, but not its text. */
 const isRepeatable = (request: PlannedRequest): boolean =>
   isView(request) && /json|text\/plain/.test(contentTypeOf(request.entry.response));
 
@@ -63,7 +63,7 @@ export class WholeReplay {
     return `${this.#clientOf(view)} ${view.entry.request.path} ${view.entry.request.body}`;
   }
 
-  /** The second request is for the other instance. */
+  /** Returns the view and, if it is repeatable, a copy that warms the other instance. */
   #describeTwice(view: PlannedRequest, extra?: 'last'): readonly ReplayedRequest[] {
     return [this.#describe(view, 'view', extra), ...(isRepeatable(view) ? [this.#describe(view, 'view', 'warming')] : [])];
   }

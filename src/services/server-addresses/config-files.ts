@@ -18,7 +18,7 @@ import {
 export interface AddressInFile extends Address {
   readonly path: string;
   readonly line: number;
-  /** Its key and the keys above it, separated by spaces. */
+  /** The setting's key and its parent keys, separated by spaces. */
   readonly keys: string;
   /** Present if the address is only the default of this environment variable. */
   readonly variable?: string | undefined;

@@ -41,7 +41,7 @@ export function timelineLines({ timeline, fault, kind }: RealFinding, width: num
   const event = fault === undefined ? 'the request waits for the other request' : 'the fault happens';
   if (timeline.length === 0) return [];
   if (!Number.isFinite(most)) return linesWith(timeline, event, Number.POSITIVE_INFINITY, timeline.length);
-  // A few steps out of a whole recording explain nothing.
+  // A short excerpt cannot explain a replay of the whole recording.
   if (isKindOfReplay(kind)) return [];
   for (let count = STEPS_IN_TERMINAL; count > 0; count--) {
     const lines = linesWith(timeline, event, width, count);

@@ -42,11 +42,11 @@ describe('an address in a variable', () => {
   it.each([
     ['TEST_DATABASE_URL', 'postgres://other.example.test/app'],
     ['THREADS_URL', 'postgres://127.0.0.1/threads'],
-  ])('%s=%s is no replica', (name, value) => {
+  ])('%s=%s is not a replica', (name, value) => {
     expect(planOf({ ...PRIMARY, [name]: value })).toEqual({ routes: undefined, notTested: [] });
   });
 
-  it('the only address of an application whose name looks like a replica stays on the primary', () => {
+  it('the only database address stays on the primary, even if its name suggests a replica', () => {
     expect(planOf({ READER_DB_HOST: 'localhost' }).routes).toBeUndefined();
     expect(planOf({ DATABASE_URL: 'postgres://replica-shop-db/app' }).routes).toBeUndefined();
   });
@@ -84,7 +84,7 @@ describe('an address in a settings file', () => {
     expect(planWith('db', 5433)).toEqual({ routes: { count: 1, variables: [], hosts: [], ports: [5433] }, notTested: [] });
   });
 
-  it("is listed if it equals the primary's address, or without the fence", () => {
+  it("is listed as not tested if it equals the primary's address, or without the fence", () => {
     const listed = { routes: undefined, notTested: [expect.stringContaining('config/database.yml led to the primary')] };
     expect([planWith('db', 5432), planWith('db2', 5432, false)]).toEqual([listed, listed]);
   });

@@ -1,6 +1,6 @@
 /**
- * Finds the settings that mean a read replica, and decides which lead to a real replica. A wrong guess would make the service's writes
- * fail, so a doubtful address stays on the primary, and is listed as not tested.
+ * Finds the settings that name a read replica, and decides which are routed to a real replica. A wrong guess would make the service's
+ * writes fail, so a doubtful address stays on the primary, and is listed as not tested.
  */
 import { relative } from 'node:path';
 import { type CheckedOperations, readerEndpointOf, type Variables } from '../../definition/index.ts';
@@ -14,16 +14,16 @@ const REPLICA = /replica(?!_?set|t|che|nt)|slave|standby/i;
 /** These words may also be part of an application's name, or name a role with fewer rights. */
 const READER = /(?<![a-z])(ro|read(er|only)?|follower)(?![a-z])/i;
 const READER_OF_MAIN_DATABASE = /^(DATABASE|DB|POSTGRES|PG|MYSQL)_(RO|READ(ER|_?ONLY)?)_(URL|URI|DSN|HOST)$/;
-const WRITTEN = /write|(?<![a-z])rw(?![a-z])|read.?(model|store|side)/i;
+const WRITABLE = /write|(?<![a-z])rw(?![a-z])|read.?(model|store|side)/i;
 const OTHER_STAGE = /test|shadow|direct|pool|prod|staging/i;
 const LAGS = /readPreference=(secondary|nearest)/i;
 
 interface Setting extends Address {
-  /** The name of its variable, or its keys in a file. */
+  /** The name of the environment variable, or the setting's keys in a file. */
   readonly name: string;
   /** The variable or the file, for the report. */
   readonly place: string;
-  /** Undefined in a file. */
+  /** The variable's value. Undefined for a setting in a file. */
   readonly value?: string | undefined;
   readonly missingPort?: string | undefined;
 }
@@ -53,7 +53,7 @@ function settingsOf(kind: DatabaseName, { variables, literals, databases }: Repl
 /** `primaries` are the settings in use that have no replica-like name. */
 function isReplica(setting: Setting, primaries: readonly Setting[], usualPort: number | undefined): boolean {
   const { name, host = '', port } = setting;
-  if (OTHER_STAGE.test(name) || WRITTEN.test(name)) return false;
+  if (OTHER_STAGE.test(name) || WRITABLE.test(name)) return false;
   if (REPLICA.test(name) || (primaries.length === 0 && READER_OF_MAIN_DATABASE.test(name))) return true;
   const { user, database } = partsOfUrl(setting);
   return primaries.some((primary) => {
@@ -67,7 +67,7 @@ function isReplica(setting: Setting, primaries: readonly Setting[], usualPort: n
 
 /** Lightcone replaces the address in a variable. Any other address needs the fence, and a host or a port of its own. */
 function routesOf(kind: DatabaseName, replicas: readonly Setting[], others: readonly Setting[], isFenced: boolean) {
-  // The replica differs from its primary in the host within the fence, and in the port without it.
+  // With the fence, the replica has its own host. Without the fence, the replica has its own port.
   const byVariable = replicas.filter(({ value, host, missingPort }) => value && (isFenced ? host : !missingPort));
   const fixed = isFenced ? replicas.filter((each) => !byVariable.includes(each)) : [];
   const byHost = fixed.filter((each) => hostOf(each) !== '' && others.every((other) => hostOf(other) !== hostOf(each)));

@@ -23,7 +23,7 @@ export function replaysOf({ survey, outcomes, instances, attempt, isOver }: Case
   const schedule = { kind: 'serial', turns: [] } as const;
   const experiment: Experiment = { prefix: [], calls: requests.map(callOf), schedule, settleMs: timing.quietMs, probes: [] };
   const compare: Replays['compare'] = (trial, reference, scope = {}) => compareReplays(knowledge, [trial, reference], scope, new Excuses());
-  // The requests of one route stand for each other.
+  // Differences in requests to the same route count as the same difference.
   const routeOf = (place: string): string => requests.find(({ name }) => name === place)?.kind ?? place;
   const explained = new Set<string>();
   return {

@@ -57,7 +57,7 @@ export function groupIn(
 ): Experiment {
   const [first, second] = pair.map(({ operation }, i) => ({ operation, variant: variants[i] ?? 0 })) as [Action, Action];
   const calls = [survey.callOf(first, 1), survey.callOf(survey.inOwnSession(first.operation, second), 2, instance)];
-  // A recorded reader is a probe only in its own pairs, because it may fail in other states.
+  // A recorded read that fills a cache is a probe only for the pairs that contain it, because it may fail in other states.
   const fillers = pair[0] === pair[1] ? [] : pair.filter((each) => fillsRecordedCache(survey, each));
   const group = survey.experimentOf(before, calls, [
     ...probes,

@@ -118,7 +118,7 @@ function listPeriodicUnits(survey: Survey, { interruptions, only }: ComparisonOp
   return [{ kind: 'timers', label: 'periodic work', parts: [], cases: (context) => faultCases(context, profile, faults) }];
 }
 
-/** The replays of the whole recording and of the whole start. With `isQuick`, only those of a quick comparison. */
+/** The replays of the whole recording and of the startup. With `isQuick`, only those of a quick comparison. */
 export function listReplayUnits(survey: Survey, { interruptions, only }: ComparisonOptions, isQuick = false): readonly Unit[] {
   const { runner, profiles, starts } = survey;
   const [profile] = profiles.values();

@@ -53,7 +53,7 @@ export interface Diagnosis {
   readonly first: ServiceStep | undefined;
   readonly harmful: ServiceStep | undefined;
   readonly rival?: ServiceStep | undefined;
-  /** As in `FaultDiagnosis`. Each step then belongs to the operation that it names. */
+  /** The call that changes data, and the later call that misses the change. If set, each step is shown with its own `operation`. */
   readonly calls?: readonly [OperationCall, OperationCall] | undefined;
   /** Of a cycle: the table or key at which each of these steps is on it. A join has others too. */
   readonly subjects?: ReadonlyMap<ServiceStep, string>;

@@ -68,7 +68,7 @@ function isSameHandler({ starts }: Survey, ...objections: readonly [Objection, O
   return isRepeated && a !== undefined && a === b && placeOf(objections[0]) === placeOf(objections[1]);
 }
 
-/** A request that fails on a lagging replica does so both in the whole replay and alone. */
+/** Whether one request fails on a lagging replica both in the whole replay and when it runs alone. */
 const isSameLag = (inReplay: Objection, alone: Objection): boolean =>
   [inReplay, alone].every(({ trial }) => faultOf(trial.experiment)?.needs.ability === 'lag') &&
   isOfAnswers(alone) &&

@@ -141,7 +141,7 @@ export function excusedLines({ extra, missing, expected }: Difference, circumsta
       (EXCUSES['repeated-query'].words.afterFault.test(title) && excuses.allows('repeated-query')));
   const lines = [...extra, ...missing];
   const hasSameReads = circumstances.hasLaterReads === true && lines.every(({ fact }) => fact.kind !== 'read');
-  // A later read would have filled the same key in the serial run.
+  // If the later read used this key, that read would have filled the key in the serial run too.
   const isNeverRead = (line: Line): boolean =>
     isCached(line) && caches.has(line.fact.place) && !missing.some(({ fact }) => fact.title === line.fact.title);
   const isOfPage = ({ fact }: Line): boolean => fact.kind === 'inserted' && pageTables.has(fact.place);

@@ -1,5 +1,5 @@
 /**
- * Tells apart the two races between a recorded request that fills a cache and a writer. The usual fix of the first leaves the second.
+ * Distinguishes two races between a writer and a recorded request that fills a cache. The usual fix for early-clear leaves late-fill.
  *
  *     early-clear   the writer clears the key before its commit, and the reader fills it with the old value in between
  *     late-fill     the reader reads the old value, and fills the key only after the writer has committed and cleared it
@@ -14,7 +14,7 @@ export interface CacheRace extends Record<'clear' | 'fill' | 'commit', ServiceSt
   readonly name: 'early-clear' | 'late-fill';
 }
 
-/** Undefined for any other objection. */
+/** Returns undefined if the objection is not a cache race. */
 export function cacheRaceOf(objection: Objection): CacheRace | undefined {
   const { experiment, outcome } = objection.trial;
   if (objection.kind !== 'effects' || experiment.start === undefined || faultOf(experiment) !== undefined) return undefined;
@@ -31,7 +31,7 @@ export function cacheRaceOf(objection: Objection): CacheRace | undefined {
   const ofWriter = steps.filter(({ call }) => call !== `${reader.id}`);
   const commit = ofWriter.findLast((step) => !hasKeys(step.peer) && (step.kind === 'commit' || (step.kind !== 'call' && hasEffect(step))));
   if (fill === undefined || commit === undefined) return undefined;
-  // A command that deletes an absent key names no data.
+  // Deleting an absent key records no write, so every cache command except a read may be the clear.
   const clears = ofWriter.filter((step) => hasKeys(step.peer) && step.kind !== 'read' && steps.indexOf(step) < steps.indexOf(fill));
   const clear = clears.findLast(({ writes }) => intersects(writes, fill.writes)) ?? clears.at(-1);
   return clear && { name: steps.indexOf(fill) < steps.indexOf(commit) ? 'early-clear' : 'late-fill', clear, fill, commit };

@@ -110,7 +110,7 @@ export interface Evidence {
   readonly damaged?: string;
   /** The steps of the cause. Those of a cycle are steps of `outcome`. */
   readonly blamed?: BlamedSteps;
-  /** The calls of the cause, if they are not simply those of the experiment. */
+  /** The calls that the cause blames. Absent: the experiment's calls. */
   readonly blamedCalls?: readonly OperationCall[];
   /** The first step of each later conflict that has the same cause. */
   readonly sites?: readonly ServiceStep[];

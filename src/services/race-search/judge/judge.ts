@@ -51,7 +51,7 @@ export type Objection = {
   readonly order: Trial;
   /** Present if this guess would excuse it. */
   readonly excuse?: ExcuseId;
-  /** Ends the headline, for example with the time for which an answer stays wrong. */
+  /** Text appended to the headline, such as how long an answer stays wrong. */
   readonly remark?: string;
 } & (
   | { readonly kind: 'effects'; readonly difference: Difference }

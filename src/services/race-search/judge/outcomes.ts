@@ -244,7 +244,7 @@ export class Outcomes {
     const starved = outcome.hasNeededPollers ? [...prefix, ...calls].map(({ operation }) => operation) : [];
     for (const operation of starved) if (this.#starved[this.#worker]?.includes(operation)) this.pollerUsers.add(operation);
     this.#starved[this.#worker] = starved;
-    // Its calls are no operations on a starting state, so they teach the survey nothing.
+    // The calls of a whole run do not begin from an operation's starting state, so the survey must not learn from them.
     if (!isWholeRun(experiment)) this.#noteFailures(experiment, outcome);
     if (!isWholeRun(experiment)) this.onOutcome(outcome, experiment);
     // A service need not survive rows that it has not written.

@@ -9,7 +9,7 @@ import { fieldOf } from '../effects/values.ts';
 import { EXCUSES, type Excuses, snakeCase } from '../terms/excuse-table.ts';
 import type { Knowledge, Objection } from './judge.ts';
 
-/** The id of the call whose answer the line is. Undefined for stored data and outside calls. */
+/** If the line is an answer, returns the id of its call. Undefined for stored data and outside calls. */
 export const callIdOf = ({ fact }: Line): number | undefined => (fact.store === 'answer' ? Number(fact.value.call) : undefined);
 
 /** Whether two answers differ only in fields that say where the answer came from. */
@@ -29,7 +29,7 @@ function differenceInScope({ effects }: Knowledge, trial: Trial, reference: Tria
     const [id, data] = [callIdOf(line), [nameOfFact(line.fact)]];
     if (id !== undefined)
       return (scope.comparedIds?.includes(id) ?? true) && !(differsInOrigin(line, all) && excuses.allows('answer-origin'));
-    // What a cache holds shows in the later answers.
+    // Keys that views write are not compared, because a stale cache entry shows in the later answers.
     return !intersects(data, scope.ignoredData ?? []) && !(hasKeys(line.fact.store) && intersects(data, ofViews));
   };
   return keeping(all, isCompared);

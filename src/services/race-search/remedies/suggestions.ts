@@ -200,7 +200,7 @@ const SUGGESTIONS: { readonly [kind in RaceKind]: (terms: Terms) => Suggestion }
   ],
   'cache cleared before commit': ({ earlier, later, harmful }) => [
     'reorder',
-    `Move ${earlier} after ${harmful?.kind === 'commit' ? 'the commit of its transaction' : later}. A much narrower race remains, whose name ends in late-fill.`,
+    `Move ${earlier} after ${harmful?.kind === 'commit' ? 'the commit of its transaction' : later}. The narrower late-fill race remains.`,
     'afterCommit',
   ],
   'separate writes': atomicWrites,
@@ -277,7 +277,7 @@ const SUGGESTIONS: { readonly [kind in RaceKind]: (terms: Terms) => Suggestion }
   ],
   'state in memory': ({ party }) => [
     'shared-state',
-    `Store what ${party.operation} needs in the database. If the memory is only a cache, let each write of that data clear it.`,
+    `Store what ${party.operation} needs in the database. If the memory is only a cache, clear that cache on each write of the data.`,
   ],
   'cache not cleared': ({ other }) => ['clear-cache', `Let ${other.operation} delete every key that holds this data, after its commit.`],
   'replica behind': ({ rival, harmful, party }) => [
@@ -288,7 +288,7 @@ const SUGGESTIONS: { readonly [kind in RaceKind]: (terms: Terms) => Suggestion }
   ],
   'concurrent start': ({ first, earlier }) => [
     'lock',
-    `Migrate and seed in one step before the instances start. Or take a lock in the database before ${first ? earlier : 'the first check'}, and keep it until the end.`,
+    `Migrate and seed once, before startup. Or hold a database lock from before ${first ? earlier : 'the first check'} until startup ends.`,
   ],
   'events out of order': ({ later }) => [
     'event-version',

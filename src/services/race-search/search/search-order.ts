@@ -2,7 +2,7 @@
  * The order of a comparison's work, as the tasks of an agenda.
  *
  * 1. Each operation is traced, which gives the list of places.
- * 2. For each tier of that list, the visits run their first phase, variations and second phase. The replays end a quick comparison.
+ * 2. For each tier of that list, the visits run their first phase, variations and second phase. Replays follow, and `--quick` ends.
  * 3. The likely candidates of queued jobs are tried. The survey learns background work, jobs get their faults, and the survey ends.
  * 4. Each unit gets all its experiments. Those that have run before are not run again.
  *

@@ -17,7 +17,7 @@ const REQUEST_COLUMN = /event|delivery_id|message_id|guid|payload|webhook|signat
 export const EXCUSES = {
   'short-lived-key': { basis: 'argument', reason: 'the key expires within 5 s' },
   'cache-miss': { basis: 'argument', reason: 'a reading operation fills the missing key again' },
-  'unread-key': { basis: 'argument', reason: 'a later read does not use the cached key, as after a new version of that key' },
+  'unread-key': { basis: 'argument', reason: 'a later read does not use the cached key, for example because the key has a newer version' },
   'queue-state': {
     basis: 'argument',
     reason:
@@ -198,7 +198,7 @@ export const EXCUSES = {
         /(^|_)(heartbeats?|health\w*|ping|alive|instances?|nodes?|workers?|process(es)?|stats|logs?|(job|task|cron)_(runs?|executions?|history))(_|$)/,
     },
   },
-  'old-answer': { basis: 'guess', reason: 'no stored data is wrong, and the answer may be meant to be old for that long' },
+  'old-answer': { basis: 'guess', reason: 'no stored data is wrong, and the answer may be allowed to stay stale for that long' },
   'skipped-event': { basis: 'guess', reason: 'the handler may have skipped the older event, or the rows may be a history of the events' },
   'other-input': { basis: 'guess', reason: 'a third party was asked once more, and gave another answer' },
 

@@ -2,7 +2,7 @@
 
 /** It is in no private range, because services refuse to send webhooks there. No packet to it leaves the fence. */
 export const ADDRESS_OF_ALL_NAMES = '100.128.0.1';
-/** The names of read replicas have this address instead, by which the listeners recognise their connections. */
+/** The names of read replicas resolve to this address instead, so that the listeners can recognise connections to a replica. */
 export const ADDRESS_OF_REPLICAS = '100.128.0.2';
 
 const HEADER_BYTES = 12;

@@ -20,7 +20,7 @@ import { OuterSockets } from './outer-sockets.ts';
 export class ServerFence {
   #namespace: MountNamespace | null = null;
   #layer: Layer | null = null;
-  /** By the folder of a server: the agent whose network that server shares. */
+  /** Maps a server's folder to the agent whose network namespace that server shares. */
   readonly #agents = new Map<string, AgentChannel<Order, Reply>>();
   #opened = Promise.resolve();
   /** The command prefix that runs a server on the session's clock. */

@@ -44,7 +44,7 @@ export interface RestoreOptions {
   readonly excluded?: readonly string[];
   /** No process uses the sockets and pipes in these folders any more. Elsewhere only new pipes are removed. */
   readonly idleFolders: readonly string[];
-  /** The checkpoint stays as it is. */
+  /** The restored snapshot does not replace the `checkpoint` snapshot. */
   readonly keepsCheckpoint?: boolean;
   /** `changesSince` has just read the files. */
   readonly followsComparison?: boolean;

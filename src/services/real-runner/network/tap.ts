@@ -70,7 +70,7 @@ export interface Link {
   /** Its peer is expected to say something. */
   isAwaiting: boolean;
   isDelayed?: boolean;
-  /** Present if it leads to a read replica. Resolves when a message may go there. */
+  /** Present if the link leads to a read replica. Resolves when a message may be sent to that replica. */
   awaitReplica?: (statement: string | undefined) => Promise<void>;
   /** Its steps belong to no request, as when a broker delivers a message. */
   readonly isBackground?: boolean;

@@ -5,7 +5,7 @@ import type { RecordedProgram } from '../../recording/index.ts';
 import type { CallOptions, Session } from './session.ts';
 import { asLightcone } from './user-code.ts';
 
-/** A request may have to wait for the mail that has its link, and a job may send that mail only once a minute. */
+/** A request may have to wait for a mail with the link that it opens, and a job may send that mail only once a minute. */
 const MAIL_DELAY_MS = 75_000;
 
 export class ExperimentReplays implements NonNullable<Stage['replays']> {

@@ -1,4 +1,4 @@
-/** What real processes provide for an experiment with the start of two instances. */
+/** What real processes provide for an experiment in which two instances start together. */
 import { LightconeError } from '../../../base/core/index.ts';
 import type { Stage } from '../../experiments/index.ts';
 import { complaintIn } from './output.ts';

@@ -1,4 +1,4 @@
-/** The read replicas of a deployment. Outside a lag, each statement to a replica waits until that replica has caught up. */
+/** The read replicas of a deployment. Unless lag is injected, each statement to a replica waits until that replica has caught up. */
 import { within } from '../../../base/node/timeout.ts';
 import type { Replica } from '../../stores/index.ts';
 import type { Link } from '../network/tap.ts';

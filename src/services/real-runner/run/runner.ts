@@ -37,7 +37,7 @@ const TWIN_SHIFT_MS = 1000;
 /** A login that expires sooner is renewed before an experiment. */
 const LOGIN_MARGIN_MS = 10_000;
 
-/** Below the time for which services usually keep a client on the primary after a write. */
+/** Shorter than the time for which services usually pin a client to the primary after a write. */
 const LAG_MS = 500;
 const LINGER_MS = 200;
 const LONGEST_SILENT_START_MS = 3000;
@@ -333,7 +333,7 @@ export class RealRunner implements Runner {
     const [session, { clock }] = [this.#session, this.#session.deployment];
     const key = keyOfTwins(experiment);
     const effort = this.#needsRestart ? 'restart' : this.#hasRestarted && this.#keepsLoginsInMemory ? 'rebuild' : 'continue';
-    // An experiment with the start resets the servers itself.
+    // A startup experiment resets the servers itself.
     if (experiment.schedule.kind !== 'start') {
       this.#noteBuilt((await this.#start?.enter(experiment, effort)) ?? null);
       await this.#reset(processes !== 'any' && processes !== 'traced');

@@ -69,7 +69,7 @@ export class Session {
   storedCode = new StoredCode();
   /** How long the services have taken to start and to be prepared. */
   launchMs = 0;
-  /** The databases hold the result of an experiment with the start, so only `renew` leads to a known state. */
+  /** The databases hold the result of a startup experiment, so only `renew` leads to a known state. */
   needsRenewal = false;
   /** Called after each answer to the test. */
   onAnswer = (): void => undefined;
@@ -176,7 +176,7 @@ export class Session {
     await this.watchContents();
   }
 
-  /** Returns to the result of `setup`, and starts only the other services that listen. */
+  /** Restores the state after `setup`, and starts only the listening instances that do not serve clients. */
   async returnToSetup(): Promise<void> {
     const { deployment } = this;
     this.needsRenewal = true;

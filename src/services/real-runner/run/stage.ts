@@ -238,7 +238,7 @@ export class RealStage implements Stage {
     this.#lagMs = ms;
   }
 
-  /** A job may wait for the replica, so the services cannot be expected to come to rest before the lag ends. */
+  /** A job may wait for the replica, so the services may not become idle before the lag ends. */
   async #sleepUnderLag(ms: number, isOver = (): boolean => false): Promise<void> {
     const [{ waiting }, lagMs] = [this.#session, Math.min(ms, this.#lagMs)];
     await waiting.until(isOver, lagMs, true);

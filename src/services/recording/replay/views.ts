@@ -1,4 +1,4 @@
-/** Chooses the reading requests that only the whole replay sends. Their answers show what an instance, a cache or a replica knows. */
+/** Chooses the reading requests that only the whole replay sends. Their answers reveal a stale instance, cache or replica. */
 import { contentTypeOf, pathnameOf } from '../entry.ts';
 import { cookiesOf } from './cookies.ts';
 import type { PlannedRequest } from './plan.ts';
@@ -9,7 +9,7 @@ const ASSET_PATH = /\.(ico|png|jpe?g|gif|svg|webp|css|m?js|map|woff2?|ttf|webman
 /** Such a route describes the process that answers, so its answers differ between instances on purpose. */
 const PROCESS_ROUTE = /\/(_?health\w*|livez|readyz|ping|metrics|actuator|debug)(\/|$)/i;
 
-/** On a private copy, an address may hold stored data, which must stay out of the recording. */
+/** On a private copy of a database, a request's URL or body may contain stored data, which must stay out of the recording. */
 function mayRevealData({ entry: { request, lookedUpValues } }: PlannedRequest): boolean {
   const sent = `${request.path} ${request.body}`;
   return lookedUpValues !== undefined && (/\?| ./s.test(sent) || lookedUpValues.some((value) => /\D/.test(value) && sent.includes(value)));

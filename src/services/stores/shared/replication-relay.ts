@@ -12,7 +12,7 @@ export class ReplicationRelay {
     this.#primarySocket = primarySocket;
   }
 
-  /** The primary trusts whoever reaches its socket, so the relay refuses all other connections while it has the replica's. */
+  /** The primary trusts whoever reaches its socket, so the relay refuses all other connections while the replica is connected. */
   readonly accept = (replica: Socket): void => {
     ignoreErrors(replica);
     if (this.#replica?.destroyed === false) replica.destroy();

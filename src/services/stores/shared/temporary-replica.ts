@@ -1,7 +1,7 @@
 /**
  * The read replica of a temporary server.
  *
- * 1. Whenever the primary is about to start, its data folder is at rest, and `startWith` copies that folder for the replica.
+ * 1. Whenever the primary is about to start, no process uses its data folder, and `startWith` copies that folder for the replica.
  * 2. The replica follows the primary through a `ReplicationRelay`.
  * 3. `catchUp` waits until the replica has applied every commit, unless the stream is held.
  */
@@ -61,7 +61,7 @@ export abstract class TemporaryReplica implements Replica {
     }
   }
 
-  /** Call it before the primary shuts down, which would otherwise wait for the replica. */
+  /** Call this before stopping the primary, whose shutdown would otherwise wait for the replica. */
   async stop(): Promise<void> {
     const process = this.#process;
     this.#process = null;

@@ -61,7 +61,7 @@ interface Case {
   readonly slow?: Run;
   /** The second call comes after a pause. */
   readonly paused?: Run;
-  /** A replay with the fault and a pause. Default: `actual`. */
+  /** The replay with the fault, after a pause. Default: `actual`. */
   readonly healed?: Run;
   /** The operation is sent again after all calls. */
   readonly hasProbe?: true;
@@ -338,7 +338,7 @@ const replaying = (usual: Json, actual: Json, healed = actual): Case => ({
   actual: { bodies: [{}, actual] },
   healed: { bodies: [{}, healed] },
 });
-const cachingAlso = (name: string): Case => {
+const withStaleKey = (name: string): Case => {
   const start = { before: 'spend', without: [] };
   const [live, other] = [key('page:2', 'new', 60_000), key(name, 'old', 60_000)];
   return { start, hasProbe: true, once: does(live), actual: name === 'page:2' ? does(other) : does(live, other) };
@@ -359,7 +359,7 @@ const CASES: Record<ExcuseId, readonly [example: Case, counterexample: Case]> = 
     replaying({ days: 30, cached: true }, { days: 30, cached: false }),
     replaying({ days: 30, cached: false }, { days: 25, cached: true }),
   ],
-  'unread-key': [cachingAlso('page:1'), cachingAlso('page:2')],
+  'unread-key': [withStaleKey('page:1'), withStaleKey('page:2')],
   'skipped-event': [swappingEvents(activated), swappingEvents(planned, charge)],
   'reordered-call': [swapping('POST'), swapping('PUT')],
   'missing-effect': [

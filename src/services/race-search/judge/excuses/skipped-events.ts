@@ -1,4 +1,4 @@
-/** A handler that gets an older event too late is right to skip it. Its history and its notifications then differ from the usual order. */
+/** A handler may skip an event that arrives after a newer event. History rows and notifications then differ from the in-order run. */
 import { type Difference, keeping, type Line } from '../../effects/difference.ts';
 import type { Fact } from '../../effects/facts.ts';
 import type { Excuses } from '../../terms/excuse-table.ts';

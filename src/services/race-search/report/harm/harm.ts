@@ -152,7 +152,7 @@ function damageOf(objection: Objection): string {
 }
 
 const CACHE_RACES = {
-  'early-clear': 'the key is filled between its clearing and the commit',
+  'early-clear': 'the key is refilled after it is cleared and before the commit',
   'late-fill': 'the key is filled after the commit with a value that was read before it',
 } as const;
 

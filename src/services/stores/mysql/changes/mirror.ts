@@ -1,8 +1,8 @@
-/** The own session keeps its writes out of the binary log, so a replica needs the same writes from a session of its own. */
+/** Lightcone's own session keeps its writes out of the binary log, so a second session has to repeat those writes on the replica. */
 import type { Replica } from '../../shared/server.ts';
 import { type ConnectMysql, connectOwnSession, type OwnSession } from './own-session.ts';
 
-/** The session's statements run after the replica has applied all commits, so they end a lag. */
+/** Opens the session on the replica. Before it runs statements, the session ends any lag and waits for the replica to catch up. */
 export async function openMirror(replica: Replica, connect: ConnectMysql, isMariadb: boolean): Promise<OwnSession> {
   const session = await connectOwnSession(connect, 'READ COMMITTED', isMariadb);
   return async (statements) => {

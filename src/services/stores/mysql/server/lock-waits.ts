@@ -9,7 +9,7 @@ const WAITING_STATE = /^(Waiting for .*\b(lock|flush)|User lock)$/;
 /** A transaction whose statement waits for a row lock or an auto-increment lock. The report of the last deadlock has no such heading. */
 const WAITING_TRANSACTION = /^---TRANSACTION .*\n(?:mysql tables in use .*\n)?LOCK WAIT .*\n(?:MySQL|MariaDB) thread id (\d+),/gm;
 
-/** `otherState` matches the states of further sessions that count as waiting. */
+/** `otherState` matches additional session states that count as waiting. */
 export async function countLockWaits(query: Query, user: string, otherState?: RegExp): Promise<number> {
   const all = await query('SHOW PROCESSLIST');
   const running = all.filter(({ User, Command, State }) => (User === user && Command !== 'Sleep') || State === 'User lock');

@@ -165,7 +165,7 @@ class MysqlServer implements DatabaseServer {
     if (response.database) watched?.onDatabase(response.database);
     await this.#backend.noteUser(this.#administer, response.user);
     const database = response.database ? await this.#names.choose(response.database) : null;
-    // The database may be new.
+    // The replica may not have a newly created database yet.
     if (arrival.isForReplica) await this.replica?.catchUp();
     if (server.socket.destroyed) return null;
     this.#admitted.set(server, { database });

@@ -15,9 +15,9 @@ const YEAR_SECONDS = 31_536_000;
 const FIRST_EVENT_OFFSET = 4;
 /** Skipped time and a held stream must not end the replication. */
 const REPLICA_SETTINGS = { server_id: 4242, read_only: true, event_scheduler: 'OFF', slave_net_timeout: YEAR_SECONDS };
-/** With workers, MySQL reports its position only a few times a second. */
+/** With parallel replication workers, MySQL reports its position only a few times a second. */
 const MYSQL_REPLICA_SETTINGS = { loose_replica_parallel_workers: 0 };
-/** For both servers. Services wait for their commits by GTID, which MariaDB always has. */
+/** For the primary and the replica. Services wait for their commits by GTID, which MariaDB always has. */
 export const MYSQL_GTID_SETTINGS = { gtid_mode: 'ON', enforce_gtid_consistency: 'ON' };
 /** The states in SHOW PROCESSLIST of a session that sleeps or waits for a log position. */
 const WAITS_FOR_POSITION = /GTID|to advance position|^User sleep/;
@@ -46,7 +46,7 @@ export class MysqlReplica extends TemporaryReplica {
     this.#account = primary.administrator;
   }
 
-  /** As `startWith`. `account` exists in the data folder at rest, which the administrator does not before the first start. */
+  /** Calls `startWith`, and logs in as `account`, because the administrator's account does not exist before the first start. */
   async startAs(account: Account, launchPrimary: () => Promise<KeptProcess>): Promise<KeptProcess> {
     const { folder, isMariadb, administrator, serviceAccount } = this.#primary;
     this.#account = account;
@@ -67,10 +67,10 @@ export class MysqlReplica extends TemporaryReplica {
     const [{ isMariadb, launchIn }, source] = [this.#primary, this.#source];
     this.#listener ??= this.#listen();
     const { port } = (await this.#listener).address() as AddressInfo;
-    // MySQL keeps the server's UUID there.
+    // This file holds the server's UUID, which must differ from the primary's.
     rmSync(join(this.data, 'auto.cnf'), { force: true });
     const process = await launchIn(this.folder, { ...REPLICA_SETTINGS, ...(!isMariadb && MYSQL_REPLICA_SETTINGS) }, this.#account);
-    // The primary has begun a new log file at its start, so that file has all that the copy lacks.
+    // The primary has begun a new log file at its start, so that file has every change since the data was copied.
     const { file } = await this.#readPosition();
     const options = {
       HOST: '127.0.0.1',

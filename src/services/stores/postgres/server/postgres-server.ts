@@ -263,7 +263,7 @@ class PostgresServer implements DatabaseServer {
   async #logIn(startup: Startup, replica: Cluster['replica'], mayRetry = true): Promise<ServerLogin & Pick<Route, 'database'>> {
     const key = `${startup.user}\0${startup.database}`;
     const { credentials, database } = await this.#route(key, startup);
-    // The role or the database may be new.
+    // The replica may not have a newly created role or database yet.
     await replica?.catchUp();
     const { parameters } = startup;
     const connect = async (): Promise<ServerLogin> =>

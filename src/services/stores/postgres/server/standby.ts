@@ -14,7 +14,7 @@ import { connectSession } from './sessions.ts';
 
 type Settings = ServerSpec['settings'];
 
-/** For both servers. They override the user's settings. */
+/** For the primary and the standby. These settings override the user's settings. */
 export const REPLICATION_SETTINGS = {
   // Otherwise `pg_current_wal_lsn()` may be before the commit that a service has just made.
   synchronous_commit: 'on',
@@ -48,7 +48,7 @@ export class Standby extends TemporaryReplica {
   readonly #launch: Launch;
   readonly #listener = createServer(this.relay.accept).unref();
   readonly #streams = new OpenStreams();
-  /** By the folder of the server. */
+  /** One session per server, keyed by the server's folder. */
   readonly #sessions = new Map<string, Promise<Client>>();
 
   constructor(keeper: Keeper, primaryFolder: string, launch: Launch) {
