@@ -272,6 +272,7 @@ describe('the table', () => {
       'outage',
       'serialization-failure',
       'lost-commit',
+      'swap',
     ]);
   });
 

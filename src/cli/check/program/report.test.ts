@@ -276,12 +276,17 @@ describe('the options for a program with operations', () => {
       undefined,
       [
         ...['late-job', 'lost-ack', 'kill', 'reset', 'stall', 'timeout', 'outage', 'serialization-failure', 'lost-commit'],
-        ...['stalled-overlap', 'periodic'],
+        ...['stalled-overlap', 'swap', 'other-instance', 'eviction', 'restart', 'start-together', 'periodic'],
         ...['periodic-stall', 'periodic-outage', 'periodic-serialization-failure', 'periodic-lost-commit'],
       ],
       /^SQL and MongoDB timeouts, partitions/,
     ],
-    ['', ['restart', 'partition'], ['late-job', 'kill', 'stall', 'timeout', 'stalled-overlap', 'periodic-stall'], /has: partition$/],
+    [
+      '',
+      ['restart', 'partition'],
+      ['late-job', 'kill', 'stall', 'timeout', 'stalled-overlap', 'restart', 'periodic-stall'],
+      /has: partition$/,
+    ],
     ['--faults reset', ['kill'], ['lost-ack', 'reset'], /^$/],
     ['--faults none', undefined, [], /^$/],
   ] as const)('turns "%s" and the faults %j into interruptions', (options, faults, interruptions, notTested) => {
