@@ -2,9 +2,8 @@
 import { searchQuickly } from './command/simulate.ts';
 import type { Figure } from './measure.ts';
 import { quickFiguresOf } from './zoo/figures.ts';
-import { runZoo, servicesOnProcesses } from './zoo/rows.ts';
+import { runZoo, services } from './zoo/rows.ts';
 
 export const name = 'zoo-on-processes-quick';
 
-export const run = async (): Promise<Figure[]> =>
-  quickFiguresOf(await runZoo(servicesOnProcesses, (program) => searchQuickly('check', program)));
+export const run = async (): Promise<Figure[]> => quickFiguresOf(await runZoo(services, (program) => searchQuickly('check', program)));

@@ -2,10 +2,10 @@
 import { check } from './command/simulate.ts';
 import type { Figure } from './measure.ts';
 import { figuresOf } from './zoo/figures.ts';
-import { runZoo, servicesOnProcesses } from './zoo/rows.ts';
+import { runZoo, services } from './zoo/rows.ts';
 
 export const name = 'zoo-on-processes';
 
 export async function run(): Promise<Figure[]> {
-  return figuresOf(await runZoo(servicesOnProcesses, check));
+  return figuresOf(await runZoo(services, check));
 }

@@ -6,10 +6,6 @@ import { describeRow, type Row } from './figures.ts';
 const JOBS = 2;
 export const services = [...buggy, ...correct];
 
-/** Their bugs show only when a stall outlasts a lock, which takes simulated time. */
-const NEED_SIMULATED_TIME = ['expiring-cart-lock'];
-export const servicesOnProcesses = services.filter(({ name }) => !NEED_SIMULATED_TIME.includes(name));
-
 function select(names: string | undefined): Service[] {
   if (!names) return [...services];
   return [...new Set(names.split(','))].map((name) => {

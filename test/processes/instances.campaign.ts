@@ -1,5 +1,7 @@
 /** Stale instances, caches and replicas, reordered webhooks and concurrent starts: each bug and its cause is found, and each fix passes. */
+import { resolve } from 'node:path';
 import { describe, expect, it } from 'vitest';
+import { check as checkFile } from '../../bench/command/simulate.ts';
 import { whyNoFence } from '../../src/services/real-runner/index.ts';
 import { BANNER, check, LOCAL_LOGIN, namesOf, ordersOn, PLANS, SEEDS, SETTINGS, UPLOADS } from './stale-services.ts';
 
@@ -112,5 +114,17 @@ suite.each(['postgres', 'mysql'] as const)('a recording with a lagging replica o
     const result = await check(ordersOn(store), mode, 'replica-lag', { only: 'replica' });
     expect(namesOf(result)).toEqual(names);
     expect(result.asked?.isFound ?? names.length > 0).toBe(names.length > 0);
+  });
+});
+
+suite('written operations with a lagging replica', { timeout: 400_000 }, () => {
+  it.each([
+    ['overselling/program', ['replica:items']],
+    ['overselling/fixed', []],
+    ['early-job/program', ['race:register:greetings']],
+    ['early-job/fixed', []],
+  ])('the example %s gives %j', async (example, names) => {
+    const { findings } = await checkFile(resolve(import.meta.dirname, `../../examples/replicas/${example}.ts`));
+    expect(findings.map(({ name }) => name)).toEqual(names);
   });
 });

@@ -6,7 +6,7 @@ import { it } from 'vitest';
 import { check } from '../../bench/command/simulate.ts';
 import { programOf } from '../../bench/zoo/catalog.ts';
 import { isRightFinding, wrongCauseOf } from '../../bench/zoo/figures.ts';
-import { servicesOnProcesses } from '../../bench/zoo/rows.ts';
+import { services } from '../../bench/zoo/rows.ts';
 import { threadedServers } from '../support/threaded-servers.ts';
 
 const FINDINGS: { readonly [service: string]: string } = {
@@ -26,6 +26,7 @@ const FINDINGS: { readonly [service: string]: string } = {
   'stale-product-cache': 'race:reprice+view:product',
   'search-index-order': 'race:retitle+retitle:search.example',
   'torn-overview': 'answer:overview+save',
+  'expiring-cart-lock': 'race:addItem+addItem:cart',
   'half-done-signup': 'retry:signUp:workspaces',
   'stuck-idempotency-key': 'retry:open:idempotency:request',
   'double-refund': 'retry:refund:payments.example',
@@ -36,7 +37,7 @@ const FINDINGS: { readonly [service: string]: string } = {
   'job-claimed-twice': 'race:remind+remind:mail.example',
 };
 
-it.concurrent.for(servicesOnProcesses)('$name gets its verdict, its finding and its cause', async (service, { expect, skip }) => {
+it.concurrent.for(services)('$name gets its verdict, its finding and its cause', async (service, { expect, skip }) => {
   const server = threadedServers.find(({ database }) => service.databases.includes(database));
   if (server?.lacks) skip(server.lacks);
   const { verdict, findings, message } = await check(programOf(service), server?.env);

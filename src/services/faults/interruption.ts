@@ -32,7 +32,11 @@ export interface Interruption extends Omit<Fault, 'isIn'> {
    */
   stepsIn(path: readonly ServiceStep[], alone: Trial, search: FaultSearch): Iterable<ServiceStep>;
   /** Injects the fault. `runCall` runs the call and applies `effect` to the target step. A hold lasts until `whileHeld` resolves. */
-  inject(stage: Stage, runCall: (effect: StepEffect, whileHeld?: (step: ServiceStep) => Promise<void>) => Promise<void>): Promise<void>;
+  inject(
+    stage: Stage,
+    runCall: (effect: StepEffect, whileHeld?: (step: ServiceStep) => Promise<void>) => Promise<void>,
+    call: OperationCall,
+  ): Promise<void>;
   /** Returns false if the fault did not disturb the service. The trial is then not compared with serial runs. */
   isWorthJudging?(trial: Trial): boolean;
   /** One sentence about what happened at the step. */
@@ -132,14 +136,15 @@ export const interruption = (fault: Interruption): CallFault<RetrySchedule> & In
     const { stallMs, longestStallMs = stallMs } = stage.timing;
     const isStall = SKIPPED_TIME_ABILITIES.includes(fault.needs.ability);
     return group.run(isStall ? longestStallMs : stallMs, async () => {
-      await fault.inject(stage, async (effect, whileHeld) => {
+      const runCall: Parameters<Interruption['inject']>[1] = async (effect, whileHeld) => {
         await group.runUntilHit(call, aim, effect);
         const startMs = stage.nowMs;
         if (group.hit !== null) await whileHeld?.(group.hit.step);
         if (stage.isRealTime && whileHeld !== undefined) group.heldMs = stage.nowMs - startMs;
         stage.control.release();
         await group.untilAtRest(call.id);
-      });
+      };
+      await fault.inject(stage, runCall, call);
       if (group.hit === null) return;
       if (aim.isBefore === true) group.hit = withFullText(group.hit, stage.control.steps);
       await stage.sleep(waitMs);

@@ -3,9 +3,9 @@
  * and the client has to find what it has just written. Other stale answers are allowed.
  */
 import { intersects, joinUses } from '../dependencies/index.ts';
-import { type Answer, asksToTryAgain, type OperationCall, type ReplaySchedule } from '../experiments/index.ts';
+import { type Answer, asksToTryAgain, type OperationCall, type ReplaySchedule, type Work } from '../experiments/index.ts';
 import { hasEffect, type ServiceStep } from '../steps/index.ts';
-import type { CallFault, Trial } from './fault.ts';
+import type { CallFault, FaultSearch, Trial } from './fault.ts';
 import { changeOf, diagnoseReplay, runReference, sendCall, settleAfter, stepsOfCall } from './replay.ts';
 
 /** The minimum length of a value to look for in answers. A shorter value may match by chance. */
@@ -27,6 +27,23 @@ function staleReadsOf(trial: Trial<ReplaySchedule>, at: number): readonly Servic
   );
 }
 
+/** Without a recording, each operation is followed by each writer that reads its data, which may be the same operation. */
+function* tryWrittenPairs(search: FaultSearch): Work<void> {
+  const writers = [...search.profiles.values()].filter(({ isReader }) => !isReader);
+  const schedule = { kind: 'replay', fault: 'stale-read', changes: [1, 2], at: [1] } as const;
+  const actionOf = (operation: string) => ({ operation, variant: 0 });
+  for (const first of writers)
+    for (const second of writers.filter(({ data }) => intersects(data.reads, first.data.writes))) {
+      const needs = [...new Set([...first.needs, ...second.needs])].filter(
+        (name) => name !== first.operation || first.needs.includes(name),
+      );
+      const group = search.groupOf([first.operation, second.operation].map(actionOf), needs.map(actionOf));
+      const experiment = { ...group, schedule: { ...schedule, isReference: true } } as const;
+      const reads = search.isOver() ? [] : staleReadsOf({ experiment, outcome: yield* search.run(experiment) }, 1);
+      if (reads.some(({ call }) => call === '2')) yield* search.attempt({ ...group, schedule });
+    }
+}
+
 export const staleRead: CallFault<ReplaySchedule> = {
   name: 'stale-read',
   askedBy: ['replica-lag'],
@@ -37,6 +54,7 @@ export const staleRead: CallFault<ReplaySchedule> = {
   isIn: ({ schedule }) => schedule.kind === 'replay' && schedule.fault === 'stale-read',
   *cases(search) {
     const { requests, isQuick } = search.replays;
+    if (!isQuick && requests.length === 0 && search.abilities.includes('replay')) return yield* tryWrittenPairs(search);
     const reference = isQuick ? null : yield* runReference(search);
     if (reference === null) return;
     const { changes } = reference.experiment.schedule;
@@ -80,6 +98,8 @@ export const staleRead: CallFault<ReplaySchedule> = {
     const answerIn = ({ outcome }: Trial, id: number): Answer | undefined => outcome.answers.find((answer) => answer.id === id);
     const lagging = [at, ...callsUnderLag(calls, schedule, at).map(({ id }) => id)];
     if (lagging.some((id) => asksToTryAgain(answerIn(trial, id)?.status ?? null))) return null;
+    // Written operations may come from different clients, so a refusal is a permitted stale answer.
+    if (schedule.writer === undefined && lagging.some((id) => !answerIn(trial, id)?.ok && answerIn(reference, id)?.ok)) return null;
     const missesOwnWrite = (id: number): boolean => {
       const [own, usual] = [answerIn(trial, id), answerIn(reference, id)];
       const [text, usualText] = [own, usual].map((answer) => JSON.stringify(answer?.body ?? null)) as [string, string];
