@@ -3,7 +3,7 @@ import { resolve } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { check as checkFile } from '../../bench/command/simulate.ts';
 import { whyNoFence } from '../../src/services/real-runner/index.ts';
-import { BANNER, check, LOCAL_LOGIN, namesOf, ordersOn, PLANS, SEEDS, SETTINGS, UPLOADS } from './stale-services.ts';
+import { BANNER, COUNTER, check, LOCAL_LOGIN, namesOf, ordersOn, PLANS, SEEDS, SETTINGS, TODOS, UPLOADS } from './stale-services.ts';
 
 const quick = true;
 const suite = describe.skipIf(whyNoFence() !== null);
@@ -25,6 +25,11 @@ suite('two instances compared with a single instance', { timeout: 400_000 }, () 
     const { findings } = await check(SETTINGS, 'never-cleared', 'deploy', { quick });
     expect(findings).toMatchObject([{ name: 'instance:listSettings', cause: { kind: 'state in memory' } }]);
     expect(findings[0]?.harm).toContain('and still 16 min later');
+  });
+
+  it('a count of the requests of one process goes to review', async () => {
+    const { findings, review } = await check(COUNTER, 'fixed', 'deploy', { quick });
+    expect([findings, review]).toMatchObject([[], [{ excuse: 'answer-origin' }]]);
   });
 
   it('`nodes: 1` turns the replays off', async () => {
@@ -114,6 +119,15 @@ suite.each(['postgres', 'mysql'] as const)('a recording with a lagging replica o
     const result = await check(ordersOn(store), mode, 'replica-lag', { only: 'replica' });
     expect(namesOf(result)).toEqual(names);
     expect(result.asked?.isFound ?? names.length > 0).toBe(names.length > 0);
+  });
+});
+
+suite('a change whose values show in no answer', { timeout: 400_000 }, () => {
+  it.each([
+    ['an action on the item', TODOS],
+    ['a boolean', { ...TODOS, client: "await send('/todos', { done: true }); await send('/todos');" }],
+  ])('is missed on a lagging replica: %s', async (_, service) => {
+    expect((await check(service, 'bug', 'replica-lag', { only: 'replica' })).findings).toMatchObject([{ kind: 'replica' }]);
   });
 });
 

@@ -80,6 +80,22 @@ const cached = async () => (known = known && MODE !== 'fixed' && (MODE !== 'expi
   client: "await send('/settings'); await send('/settings', { days: 30 }); await send('/people', { name: 'Ann' });",
 };
 
+export const COUNTER: StaleService = {
+  schema: 'CREATE TABLE notes (text text);',
+  start: 'let served = 0;',
+  routes: `'GET stats': () => ({ requests: served++ }),
+'POST notes': async ({ body }) => void await sql('INSERT INTO notes VALUES ($1)', [body.text])`,
+  client: "await send('/stats'); await send('/notes', { text: 'one' }); await send('/stats');",
+};
+
+export const TODOS: StaleService = {
+  schema: 'CREATE TABLE todos (id int PRIMARY KEY, done boolean); INSERT INTO todos VALUES (1, false);',
+  definition: { replicas: { postgres: 1 } },
+  routes: `'POST todos': async () => void await sql('UPDATE todos SET done = true'),
+'GET todos': async () => (await replica('SELECT done FROM todos'))[0]`,
+  client: "await send('/todos/1', {}); await send('/todos/1');",
+};
+
 export const UPLOADS: StaleService = {
   schema: 'CREATE TABLE files (id serial PRIMARY KEY, text text);',
   start: "const fs = require('node:fs');",

@@ -168,8 +168,8 @@ export interface ReplaySchedule {
   readonly pauseMs?: number;
   /** An instance does not see the files that another instance writes. */
   readonly hasOwnDisks?: true;
-  /** The calls of the client that makes the disturbed change, and the values that it sends with that change. */
-  readonly writer?: { readonly calls: readonly number[]; readonly values: readonly string[] };
+  /** The calls of the client that makes the disturbed change, those of them that read the changed item, and the change's values. */
+  readonly writer?: Record<'calls' | 'itemReads', readonly number[]> & { readonly values: readonly string[] };
 }
 
 /** Two instances start on the databases that `setup` has left. The first is held at `aim` until the second has started. */

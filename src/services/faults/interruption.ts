@@ -35,7 +35,7 @@ export interface Interruption extends Omit<Fault, 'isIn'> {
   inject(
     stage: Stage,
     runCall: (effect: StepEffect, whileHeld?: (step: ServiceStep) => Promise<void>) => Promise<void>,
-    call: OperationCall,
+    call?: OperationCall,
   ): Promise<void>;
   /** Returns false if the fault did not disturb the service. The trial is then not compared with serial runs. */
   isWorthJudging?(trial: Trial): boolean;

@@ -18,12 +18,12 @@ export const lag: CallFault<RetrySchedule> = {
     needs: { ability: 'lag', words: 'with replication lag' },
     // Lag delays all writes, so one experiment is enough.
     stepsIn: (path) => path.filter(isReadBack).slice(0, 1),
-    async inject(stage, runCall, { settleMs }) {
+    async inject(stage, runCall, call) {
       await stage.delayReplication(stage.timing.lagMs);
       await runCall('hold');
       // A worker could have polled at once, so the lag lasts until its job reads.
       const hasJobRead = (): boolean => stage.control.steps.some(({ isBackground, isOnReplica }) => isBackground && isOnReplica);
-      if (stage.isRealTime) await stage.until(hasJobRead, settleMs);
+      if (stage.isRealTime) await stage.until(hasJobRead, call?.settleMs ?? 0);
       await stage.sleep(stage.timing.lagMs);
     },
     event: ({ outcome }, { lagMs }) => `The replicas lag by ${lagMs} ms, and are read before they have ${outcome.hit?.step.text}.`,

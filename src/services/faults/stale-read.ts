@@ -11,6 +11,12 @@ import { changeOf, diagnoseReplay, runReference, sendCall, settleAfter, stepsOfC
 /** The minimum length of a value to look for in answers. A shorter value may match by chance. */
 const SHORTEST_VALUE = 2;
 
+/** Whether a GET asks for the item that a change names, as `GET /todos/1` after `PATCH /todos/1` or `POST /todos/1/done`. */
+function isOfItem(change: string, view: string): boolean {
+  const [, path] = /^GET ([^?]*\d[^/?]*)\/?(\?|$)/.exec(view) ?? [];
+  return path !== undefined && `${change.split(/[ ?]/)[1]}/`.startsWith(`${path}/`);
+}
+
 /** The calls after the change `at` that may run during the lag. */
 function callsUnderLag(calls: readonly OperationCall[], { changes }: ReplaySchedule, at: number): readonly OperationCall[] {
   const end = changes.find((id) => id > at) ?? Number.POSITIVE_INFINITY;
@@ -66,9 +72,10 @@ export const staleRead: CallFault<ReplaySchedule> = {
       const key = JSON.stringify([requests[at - 1]?.kind, reads.map(({ signature }) => signature)]);
       if (reads.length === 0 || tried.has(key)) continue;
       tried.add(key);
-      const { client, typedValues = [] } = requests[at - 1] ?? {};
+      const { client, typedValues = [], request = '' } = requests[at - 1] ?? {};
       const ofClient = calls.flatMap(({ id }) => (requests[id - 1]?.client === client ? id : []));
-      const writer = { calls: ofClient, values: typedValues.filter(({ length }) => length >= SHORTEST_VALUE) };
+      const itemReads = ofClient.filter((id) => id !== at && isOfItem(request, requests[id - 1]?.request ?? ''));
+      const writer = { calls: ofClient, itemReads, values: typedValues.filter(({ length }) => length >= SHORTEST_VALUE) };
       yield* search.attempt({
         ...reference.experiment,
         calls,
@@ -94,7 +101,7 @@ export const staleRead: CallFault<ReplaySchedule> = {
   *judge(trial, oracle) {
     const { calls, schedule } = trial.experiment;
     const reference = yield* oracle.run({ ...trial.experiment, schedule: { ...schedule, isReference: true } });
-    const [[at = 0], { calls: ofWriter = [], values = [] } = {}] = [schedule.at, schedule.writer];
+    const [[at = 0], { calls: ofWriter = [], itemReads = [], values = [] } = {}] = [schedule.at, schedule.writer];
     const answerIn = ({ outcome }: Trial, id: number): Answer | undefined => outcome.answers.find((answer) => answer.id === id);
     const lagging = [at, ...callsUnderLag(calls, schedule, at).map(({ id }) => id)];
     if (lagging.some((id) => asksToTryAgain(answerIn(trial, id)?.status ?? null))) return null;
@@ -106,7 +113,7 @@ export const staleRead: CallFault<ReplaySchedule> = {
       const lacks = (value: string): boolean => usualText.split(value).length > text.split(value).length;
       return ofWriter.includes(id) && usual?.ok === true && (own?.ok !== true || (id !== at && values.some(lacks)));
     };
-    const comparedIds = calls.flatMap(({ id }) => (!lagging.includes(id) || missesOwnWrite(id) ? id : []));
+    const comparedIds = calls.flatMap(({ id }) => (!lagging.includes(id) || itemReads.includes(id) || missesOwnWrite(id) ? id : []));
     return (yield* oracle.compareReplays(trial, reference, { comparedIds }))?.objection() ?? null;
   },
   diagnose(steps, trial) {

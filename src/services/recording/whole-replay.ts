@@ -21,6 +21,10 @@ const isView = ({ isAction, hasOwnEffects }: PlannedRequest): boolean => !isActi
 const isRepeatable = (request: PlannedRequest): boolean =>
   isView(request) && /json|text\/plain/.test(contentTypeOf(request.entry.response));
 
+/** The booleans and digits in a JSON body, each with its key, because such a value alone is in almost any answer. */
+const flagsIn = (body: string): readonly string[] =>
+  Array.from(body.matchAll(/("\w+")\s*:\s*(true|false|\d)\s*[,}]/g), ([, key, value]) => `${key}:${value}`);
+
 export class WholeReplay {
   readonly requests: readonly ReplayedRequest[];
   readonly #plan: Plan;
@@ -77,7 +81,7 @@ export class WholeReplay {
       role,
       extra,
       client: this.#clientOf(planned),
-      typedValues: typedValuesOf(planned).map(({ value }) => value),
+      typedValues: [...typedValuesOf(planned).map(({ value }) => value), ...flagsIn(entry.request.body)],
       isLogin: role === 'change' && (isLogin || this.#sessions.of(planned).login === planned),
       mustSucceed: role === 'change' && !isRefused && planned.winners.length === 0,
       fillsCache: role === 'view' && entry.effects?.some((effect) => effect.kind === 'cache') === true,

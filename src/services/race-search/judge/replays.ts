@@ -12,10 +12,19 @@ import type { Knowledge, Objection } from './judge.ts';
 /** If the line is an answer, returns the id of its call. Undefined for stored data and outside calls. */
 export const callIdOf = ({ fact }: Line): number | undefined => (fact.store === 'answer' ? Number(fact.value.call) : undefined);
 
-/** Whether two answers differ only in fields that say where the answer came from. */
-function differsInOrigin(line: Line, { extra, missing }: Difference): boolean {
+/** The fields in which a view's answer differs when that view is repeated at once, such as a count of requests. */
+function unsteadyPathsOf({ fact }: Line, expected: readonly Line[]): readonly string[] {
+  const answers = expected.filter((line) => callIdOf(line) !== undefined && line.fact.place === fact.place);
+  return answers.flatMap((line) =>
+    answers.flatMap((next) => (callIdOf(next) === Number(callIdOf(line)) + 1 ? differingPaths(line, next) : [])),
+  );
+}
+
+/** Whether two answers differ only in fields that describe the process or the cache that has answered. */
+function differsInOrigin(line: Line, { extra, missing, expected }: Difference): boolean {
   const twin = [...extra, ...missing].find((other) => other !== line && callIdOf(other) === callIdOf(line));
-  const isOrigin = (path: string): boolean => EXCUSES['answer-origin'].words.field.test(snakeCase(fieldOf(path)));
+  const isOrigin = (path: string): boolean =>
+    unsteadyPathsOf(line, expected).includes(path) || EXCUSES['answer-origin'].words.field.test(snakeCase(fieldOf(path)));
   return callIdOf(line) !== undefined && twin !== undefined && differingPaths(line, twin).every(isOrigin);
 }
 

@@ -11,7 +11,7 @@
 
 import { intersects, joinUses } from '../../dependencies/index.ts';
 import type { Outcome, RecordedOperation, Work } from '../../experiments/index.ts';
-import { isKindOfRepetition } from '../../faults/index.ts';
+import { isKindOfRepetition, isKindOfReplay } from '../../faults/index.ts';
 import type { Pair } from '../cases/candidate-cases.ts';
 import { namesWholeProgram, parseFindingName } from '../cases/named-finding.ts';
 import { comparesRaces, listReplayUnits, listUnits, operationsNamedBy, type Unit, type Units } from '../cases/units.ts';
@@ -264,8 +264,11 @@ export class SearchOrder {
     for (const { operation, watch } of isForwardOnly ? [] : survey.profiles.values())
       if (watch !== 'long') this.#add(stage, () => watchOperation(survey, operation, 'long'));
     if (survey.knowledge.isRealTime && !isForwardOnly) this.#addPass((next) => this.#addJobFaults(next));
-    this.#addPass((next) => this.#addLimits(next));
-    this.#addPass((next) => this.#add(next, () => this.#addStates(next)));
+    // A replay of the whole recording needs no limits and no further starting states.
+    if (!isKindOfReplay(this.#request.only?.split(':')[0])) {
+      this.#addPass((next) => this.#addLimits(next));
+      this.#addPass((next) => this.#add(next, () => this.#addStates(next)));
+    }
     this.#addPass((next) => this.#addUnits(next));
     this.#longUnitsStage = this.#passes++;
   }
