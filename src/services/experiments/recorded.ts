@@ -14,8 +14,8 @@ export interface StartingState {
 export interface Webhook {
   /** The evidence that the request is a webhook, such as `its header stripe-signature`. */
   readonly sign: string;
-  /** Equal for the events about one object. Absent if the event names no object. */
-  readonly object?: string | undefined;
+  /** Events about one object share one of these ids. */
+  readonly objectIds: readonly string[];
   /** The event's timestamps and version numbers, by field path. */
   readonly clocks: { readonly [path: string]: string };
 }

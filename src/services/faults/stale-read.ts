@@ -11,10 +11,14 @@ import { changeOf, diagnoseReplay, runReference, sendCall, settleAfter, stepsOfC
 /** The minimum length of a value to look for in answers. A shorter value may match by chance. */
 const SHORTEST_VALUE = 2;
 
-/** Whether a GET asks for the item that a change names, as `GET /todos/1` after `PATCH /todos/1` or `POST /todos/1/done`. */
+/**
+ * Whether a GET asks for the item that a change names, as `GET /todos/1` after `PATCH /todos/1` or `POST /todos/1/done`.
+ * After a DELETE, the item's list counts too.
+ */
 function isOfItem(change: string, view: string): boolean {
-  const [, path] = /^GET ([^?]*\d[^/?]*)\/?(\?|$)/.exec(view) ?? [];
-  return path !== undefined && `${change.split(/[ ?]/)[1]}/`.startsWith(`${path}/`);
+  const [, path] = /^GET ([^?]*[^/?])\/?(\?|$)/.exec(view) ?? [];
+  if (path === undefined || !(change.startsWith('DELETE') || /\d[^/]*$/.test(path))) return false;
+  return `${change.split(/[ ?]/)[1]}/`.startsWith(`${path}/`);
 }
 
 /** The calls after the change `at` that may run during the lag. */
@@ -44,9 +48,7 @@ function* tryWrittenPairs(search: FaultSearch): Work<void> {
         (name) => name !== first.operation || first.needs.includes(name),
       );
       const group = search.groupOf([first.operation, second.operation].map(actionOf), needs.map(actionOf));
-      const experiment = { ...group, schedule: { ...schedule, isReference: true } } as const;
-      const reads = search.isOver() ? [] : staleReadsOf({ experiment, outcome: yield* search.run(experiment) }, 1);
-      if (reads.some(({ call }) => call === '2')) yield* search.attempt({ ...group, schedule });
+      yield* search.attempt({ ...group, schedule });
     }
 }
 
@@ -70,7 +72,8 @@ export const staleRead: CallFault<ReplaySchedule> = {
     for (const at of changes) {
       const reads = staleReadsOf(reference, at);
       const key = JSON.stringify([requests[at - 1]?.kind, reads.map(({ signature }) => signature)]);
-      if (reads.length === 0 || tried.has(key)) continue;
+      // One change is always tried, so that a fix which reads from the primary can be checked.
+      if ((reads.length === 0 && (tried.size > 0 || at !== changes.at(-1))) || tried.has(key)) continue;
       tried.add(key);
       const { client, typedValues = [], request = '' } = requests[at - 1] ?? {};
       const ofClient = calls.flatMap(({ id }) => (requests[id - 1]?.client === client ? id : []));

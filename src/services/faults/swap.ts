@@ -6,7 +6,8 @@ import { sendCall } from './replay.ts';
 const MOST_LATER_EVENTS = 3;
 
 const canBeOrdered = (a: Webhook, b: Webhook): boolean =>
-  a.object !== undefined && a.object === b.object && Object.entries(a.clocks).some(([path, value]) => (b.clocks[path] ?? value) !== value);
+  a.objectIds.some((id) => b.objectIds.includes(id)) &&
+  Object.entries(a.clocks).some(([path, value]) => (b.clocks[path] ?? value) !== value);
 
 export const swap: CallFault<SwapSchedule> = {
   name: 'swap',
@@ -22,6 +23,9 @@ export const swap: CallFault<SwapSchedule> = {
       const event = webhookOf(other.operation);
       return own !== undefined && event !== undefined && canBeOrdered(own, event) && groupsBefore(other).length > 0;
     });
+    const events = [...profiles.keys()].flatMap((operation) => webhookOf(operation) ?? []);
+    if (events.length > 1 && !events.some((a) => events.some((b) => canBeOrdered(a, b))))
+      addLimit('webhooks in reverse order, because no two events have the same object id and different times or versions');
     if (later.length > MOST_LATER_EVENTS)
       addLimit(`${profile.operation} after more than the next ${MOST_LATER_EVENTS} events about its object`);
     for (const other of later.slice(0, MOST_LATER_EVENTS))

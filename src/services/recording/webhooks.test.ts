@@ -31,11 +31,11 @@ it.each([
 });
 
 it('the object of an event is the outermost id of its payload, and its clocks are its times and versions', () => {
-  expect(webhookOf(requestOf('POST /billing', EVENT))).toMatchObject({ object: 'in_1', clocks: { created: '1700000001' } });
+  expect(webhookOf(requestOf('POST /billing', EVENT))).toMatchObject({ objectIds: ['in_1'], clocks: { created: '1700000001' } });
   const flat = { eventId: 'e1', eventType: 'shipped', orderId: 7, version: 3, status: 'sent' };
   expect(webhookOf(requestOf('POST /in', flat))).toEqual({
     sign: 'its fields eventId and eventType',
-    object: '7',
+    objectIds: ['7'],
     clocks: { version: '3' },
   });
 });
@@ -49,5 +49,9 @@ it.each([
   ],
   ['the time of a booking', { booking: { id: 30, start_time: '2027', version: 2026 } }, 'booking.version'],
 ])('the object id and the time or version of an event are found despite %s', (_, body, clock) => {
-  expect(webhookOf(requestOf('POST /hooks', body))).toEqual({ sign: 'its route', object: '30', clocks: { [clock]: '2026' } });
+  expect(webhookOf(requestOf('POST /hooks', body))).toEqual({ sign: 'its route', objectIds: ['30'], clocks: { [clock]: '2026' } });
+});
+
+it("both of the first ids may name the object if the event's own id is not recognized", () => {
+  expect(webhookOf(requestOf('POST /ipn', 'ipn_track_id=a1&txn_id=T7&timestamp=5'))?.objectIds).toEqual(['a1', 'T7']);
 });

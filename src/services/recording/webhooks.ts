@@ -42,14 +42,17 @@ function fieldsOf(value: unknown, parent = '', depth = 0): readonly Field[] {
 /**
  * The id of the event's payload, such as `data.object.id`, or else the first other id. A bare `id` beside a type names the event.
  * An id beside a `status` field is preferred, because an envelope may have an id of its own.
+ * If the event's own id is not recognized, it may be the first id, so the second id is returned too.
  */
-function objectIn(fields: readonly Field[], hasType: boolean): string | undefined {
+function objectIdsIn(fields: readonly Field[], hasType: boolean): readonly string[] {
   const isOfEvent = ({ name, depth }: Field): boolean => EVENT_ID.test(name) && (name.includes(' ') || (depth === 0 && hasType));
   const ids = fields.filter((field) => /\b(id|uuid|number|reference|ref|sku)$/.test(field.name) && !isOfEvent(field));
   const hasStatus = ({ path }: Field): boolean => fields.some((other) => other.path === path.replace(/[^.]*$/, 'status'));
   const rankOf = (field: Field): number =>
     PARTY.test(field.path) ? 2 * MAX_DEPTH : field.name !== 'id' ? MAX_DEPTH + 1 : hasStatus(field) ? -1 : field.depth;
-  return ids.toSorted((a, b) => rankOf(a) - rankOf(b) || a.depth - b.depth)[0]?.value;
+  const [first, second] = ids.toSorted((a, b) => rankOf(a) - rankOf(b) || a.depth - b.depth);
+  const mayBeOfEvent = first?.depth === 0 && !fields.some(isOfEvent) && second !== undefined && !PARTY.test(second.path);
+  return [first, mayBeOfEvent ? second : undefined].flatMap((field) => field?.value ?? []);
 }
 
 /** Returns the evidence that a POST without a login is a webhook, or undefined. */
@@ -76,5 +79,5 @@ export function findWebhook({ entry: { request }, origins, isRefused, isLogin }:
   if (sign === undefined || top.some(({ name }) => name === 'trigger id')) return undefined;
   const clocks = fields.filter(({ name, value }) => CLOCK.test(name) && !OTHER_TIME.test(name) && /^\d/.test(value));
   const hasType = top.some(({ name }) => EVENT_TYPE.test(name));
-  return { sign, object: objectIn(fields, hasType), clocks: Object.fromEntries(clocks.map(({ path, value }) => [path, value])) };
+  return { sign, objectIds: objectIdsIn(fields, hasType), clocks: Object.fromEntries(clocks.map(({ path, value }) => [path, value])) };
 }

@@ -22,7 +22,7 @@ function explainMissedChange({ party: { operation }, other, first, rival, object
   return {
     'stale instance':
       first === undefined
-        ? `Only the instance that serves ${other.operation} learns of its change, so ${operation} on another instance misses that change.`
+        ? `Only the instance that serves ${other.operation} has its change, in memory or in its own folder, so ${operation} on another instance misses that change.`
         : `An instance has read ${earlier} and keeps the result in memory. It never learns that ${other.operation} has changed ${changed} on another instance, and ${operation} uses the old value.`,
     'file on one disk': `${other.operation} writes ${outcome.localFiles?.[0] ?? 'a file'} to the disk of its own instance, so ${operation} on another instance does not find it.`,
     'state in memory': `${operation} depends on the memory of its process. Either a change is stored nowhere else, or a copy in memory is not refreshed after a change.`,

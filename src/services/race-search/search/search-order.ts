@@ -279,7 +279,8 @@ export class SearchOrder {
     // The earlier actions of a session may belong to a flow.
     const named = this.#named.flatMap((name) => [name, ...(this.#survey.starts.optionsOf(name)?.earlier ?? [])]);
     // A replay waits for the jobs of a request only as long as its survey has shown them to take.
-    const needed = operations.filter(({ name }) => this.#named.length === 0 || named.includes(name) || this.#survey.hasPeriodicWork);
+    const needsAll = this.#named.length === 0 || this.#survey.hasPeriodicWork || isKindOfRepetition(this.#request.only?.split(':')[0]);
+    const needed = operations.filter(({ name }) => needsAll || named.includes(name));
     this.needless = operations.length - needed.length;
     for (const operation of needed.toSorted((a, b) => Number(a.isPageView === true) - Number(b.isPageView === true))) {
       const work = (task: Task): Work<void> => unlessStartIsLost(this.#survey, operation, this.#visitRecorded(task, operation));
