@@ -4,7 +4,6 @@ import { CHECK_LIMIT_MS, COVERAGE_LIMIT_MS } from '../src/cli/testing.ts';
 import { MOST_CHANGES } from '../src/services/database-changes/index.ts';
 import { MOST_OPERATIONS } from '../src/services/definition/index.ts';
 import { MOST_NODES, TIMEOUT_MS } from '../src/services/definition/testing.ts';
-import type { Ability } from '../src/services/experiments/index.ts';
 import { MOST_POINTS, MOST_TIMES, SLOWEST_REDELIVERY_MS, SLOWEST_SWEEP_MS } from '../src/services/race-search/testing.ts';
 import * as real from '../src/services/real-runner/testing.ts';
 import { MOST_BODY_BYTES, MOST_BYTES, MOST_ENTRIES } from '../src/services/recording/index.ts';
@@ -25,13 +24,6 @@ const MINUTE_MS = 60_000;
 const formatCount = (count: number): string => count.toLocaleString('en-US');
 const formatTime = (ms: number): string => (ms > MINUTE_MS && ms % MINUTE_MS === 0 ? `${ms / MINUTE_MS} min` : `${ms / 1000} s`);
 const formatSize = ({ rows, megabytes }: { rows: number; megabytes: number }): string => `${formatCount(rows)} rows, ${megabytes} MB`;
-
-/** Throws if the runners' abilities have changed, because the row then needs the time of the other runner. */
-function simulatorOnly(ability: Ability, subject: string, ms: number): Row {
-  if (!simulated.ABILITIES.includes(ability) || real.ABILITIES.includes(ability))
-    throw new Error(`the ability ${ability} is no longer that of the simulator alone: correct its row in tools/search-limits.ts`);
-  return { subject, simulate: formatTime(ms), check: 'not tried' };
-}
 
 function waitRows(): readonly Row[] {
   const timing = simulated.SIMULATED_TIMING;
@@ -74,7 +66,7 @@ function waitRows(): readonly Row[] {
     },
     { subject: 'the wait for idle tests', simulate: 'runs no tests', check: formatTime(real.LONGEST_SILENCE_MS) },
     { subject: 'a stall', simulate: formatTime(timing.stallMs), check: formatTime(real.LONGEST_STALL_MS) },
-    simulatorOnly('lag', 'the lag of a replica', timing.lagMs),
+    { subject: 'the lag of a replica', simulate: formatTime(timing.lagMs), check: formatTime(real.LAG_MS) },
   ];
 }
 

@@ -203,12 +203,12 @@ describe.each(CALL_FAULTS.filter(hitsOneCall))('the fault $name', (fault) => {
 });
 
 it.each([
-  ['about one object with different times', { object: 'plan_1', clocks: { created: '2' } }, 1],
-  ['about another object', { object: 'plan_2', clocks: { created: '2' } }, 0],
-  ['with the same time', { object: 'plan_1', clocks: { created: '1' } }, 0],
-  ['without a time', { object: 'plan_1', clocks: {} }, 0],
+  ['about one object with different times', { objectIds: ['plan_1'], clocks: { created: '2' } }, 1],
+  ['about another object', { objectIds: ['plan_2'], clocks: { created: '2' } }, 0],
+  ['with the same time', { objectIds: ['plan_1'], clocks: { created: '1' } }, 0],
+  ['without a time', { objectIds: ['plan_1'], clocks: {} }, 0],
 ])('two events are swapped only if they can be ordered: events %s', (_, later, count) => {
-  const events = { pay: { object: 'plan_1', clocks: { created: '1' } }, cancel: later };
+  const events = { pay: { objectIds: ['plan_1'], clocks: { created: '1' } }, cancel: later };
   const cancel = { operation: 'cancel', needs: [], data: { reads: [], writes: [] }, hasChoices: false, isReader: false };
   const webhookOf = (name: string) => ({ sign: 'its route', ...events[name as 'pay'] });
   expect(experimentsOf(swap, outcomeOf(), { profiles: new Map([['cancel', cancel]]), webhookOf })).toHaveLength(count);

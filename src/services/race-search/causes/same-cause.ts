@@ -68,11 +68,12 @@ function isSameHandler({ starts }: Survey, ...objections: readonly [Objection, O
   return isRepeated && a !== undefined && a === b && placeOf(objections[0]) === placeOf(objections[1]);
 }
 
-/** Whether one request fails on a lagging replica both in the whole replay and when it runs alone. */
-const isSameLag = (inReplay: Objection, alone: Objection): boolean =>
-  [inReplay, alone].every(({ trial }) => faultOf(trial.experiment)?.needs.ability === 'lag') &&
-  isOfAnswers(alone) &&
-  placeOf(inReplay) === labelOfExperiment(alone.trial.experiment);
+/** Whether one request fails under the same disturbance, such as a lagging replica, both in the whole replay and alone. */
+function failsInBoth(inReplay: Objection, alone: Objection): boolean {
+  const [first, second] = [inReplay, alone].map(({ trial }) => faultOf(trial.experiment));
+  const isSameDisturbance = first?.effect === 'replays' && first.needs.ability === second?.needs.ability;
+  return isSameDisturbance && isOfAnswers(alone) && placeOf(inReplay) === labelOfExperiment(alone.trial.experiment);
+}
 
 /** The code that a fix changes: the writer that clears too early, or the statement that fills too late. */
 function culpritOfCacheRace(objection: Objection): string | undefined {
@@ -83,7 +84,7 @@ function culpritOfCacheRace(objection: Objection): string | undefined {
 /** Whether `conflict` has the same cause as `known`. `knownDamage` is everything that cause has damaged so far. */
 export function explains(survey: Survey, known: Conflict, knownDamage: ReadonlySet<string>, conflict: Conflict): boolean {
   const [first, { objection, cycle, interrupted, damage }] = [known.objection, conflict];
-  if (isSameLag(first, objection)) return true;
+  if (failsInBoth(first, objection)) return true;
   // Wrong data joins a wrong answer or an error only if both have the same damage, as can happen with a deadlock.
   const hasSameDamage = damage.some((name) => knownDamage.has(name));
   if (familyOf(first) !== familyOf(objection) || (isOfAnswers(first) && !isOfAnswers(objection) && !hasSameDamage)) return false;

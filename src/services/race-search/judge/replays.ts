@@ -1,6 +1,6 @@
 /** Compares two replays of the whole recording: their stored data, their outside calls, and the answer to each request. */
 import { intersects, nameOfFact } from '../../dependencies/index.ts';
-import type { Work } from '../../experiments/index.ts';
+import type { Experiment, Work } from '../../experiments/index.ts';
 import type { ReplayDifference, ReplayScope } from '../../faults/index.ts';
 import { hasKeys } from '../../stores/index.ts';
 import { type Difference, differingPaths, isEmpty, keeping, type Line } from '../effects/difference.ts';
@@ -13,18 +13,19 @@ import type { Knowledge, Objection } from './judge.ts';
 export const callIdOf = ({ fact }: Line): number | undefined => (fact.store === 'answer' ? Number(fact.value.call) : undefined);
 
 /** The fields in which a view's answer differs when that view is repeated at once, such as a count of requests. */
-function unsteadyPathsOf({ fact }: Line, expected: readonly Line[]): readonly string[] {
-  const answers = expected.filter((line) => callIdOf(line) !== undefined && line.fact.place === fact.place);
+function unsteadyPathsOf({ fact }: Line, expected: readonly Line[], { calls }: Experiment): readonly string[] {
+  const views = calls.filter(({ operation, isView }) => isView && operation === fact.place);
+  const answers = expected.filter((line) => views.some(({ id }) => id === callIdOf(line)));
   return answers.flatMap((line) =>
     answers.flatMap((next) => (callIdOf(next) === Number(callIdOf(line)) + 1 ? differingPaths(line, next) : [])),
   );
 }
 
 /** Whether two answers differ only in fields that describe the process or the cache that has answered. */
-function differsInOrigin(line: Line, { extra, missing, expected }: Difference): boolean {
+function differsInOrigin(line: Line, { extra, missing, expected }: Difference, experiment: Experiment): boolean {
   const twin = [...extra, ...missing].find((other) => other !== line && callIdOf(other) === callIdOf(line));
   const isOrigin = (path: string): boolean =>
-    unsteadyPathsOf(line, expected).includes(path) || EXCUSES['answer-origin'].words.field.test(snakeCase(fieldOf(path)));
+    unsteadyPathsOf(line, expected, experiment).includes(path) || EXCUSES['answer-origin'].words.field.test(snakeCase(fieldOf(path)));
   return callIdOf(line) !== undefined && twin !== undefined && differingPaths(line, twin).every(isOrigin);
 }
 
@@ -37,7 +38,9 @@ function differenceInScope({ effects }: Knowledge, trial: Trial, reference: Tria
   const isCompared = (line: Line): boolean => {
     const [id, data] = [callIdOf(line), [nameOfFact(line.fact)]];
     if (id !== undefined)
-      return (scope.comparedIds?.includes(id) ?? true) && !(differsInOrigin(line, all) && excuses.allows('answer-origin'));
+      return (
+        (scope.comparedIds?.includes(id) ?? true) && !(differsInOrigin(line, all, reference.experiment) && excuses.allows('answer-origin'))
+      );
     // Keys that views write are not compared, because a stale cache entry shows in the later answers.
     return !intersects(data, scope.ignoredData ?? []) && !(hasKeys(line.fact.store) && intersects(data, ofViews));
   };

@@ -38,7 +38,7 @@ const TWIN_SHIFT_MS = 1000;
 const LOGIN_MARGIN_MS = 10_000;
 
 /** Shorter than the time for which services usually pin a client to the primary after a write. */
-const LAG_MS = 500;
+export const LAG_MS = 500;
 const LINGER_MS = 200;
 const LONGEST_SILENT_START_MS = 3000;
 
