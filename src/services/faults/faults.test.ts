@@ -272,7 +272,6 @@ describe('the table', () => {
       'outage',
       'serialization-failure',
       'lost-commit',
-      'swap',
     ]);
   });
 

@@ -12,7 +12,7 @@ const canBeOrdered = (a: Webhook, b: Webhook): boolean =>
 export const swap: CallFault<SwapSchedule> = {
   name: 'swap',
   askedBy: ['duplicate', 'reorder', 'delay'],
-  needs: { ability: 'redelivery', words: 'with events in reverse order' },
+  needs: { ability: 'replay', words: 'with events in reverse order' },
   effect: 'repeats',
   findingKind: 'event-order',
   placeKind: 'order',

@@ -117,6 +117,5 @@ export { LIMIT_MINUTES as PREPARE_LIMIT_MINUTES } from './run/preparation/run-pr
 export { stepWords } from './run/rollout/settings.ts';
 export { LIMIT_MS as SETUP_STEP_LIMIT_MS } from './run/setup-run.ts';
 export { parseBody } from './runtime/network/stubbed-host.ts';
-export { ABILITIES } from './search/comparison/simulated-runner.ts';
 export { START_LIMIT_MS } from './search/plans/planner.ts';
 export { TestProject } from './testing/git-projects.ts';
