@@ -132,8 +132,7 @@ export const interruption = (fault: Interruption): CallFault<RetrySchedule> & In
     }
   },
   run(stage, calls, { aim, waitMs, job }) {
-    const [group, call] = [new Group(stage, calls), calls[0] as OperationCall];
-    const { stallMs, longestStallMs = stallMs } = stage.timing;
+    const [group, call, { stallMs, longestStallMs = stallMs }] = [new Group(stage, calls), calls[0] as OperationCall, stage.timing];
     const isStall = SKIPPED_TIME_ABILITIES.includes(fault.needs.ability);
     return group.run(isStall ? longestStallMs : stallMs, async () => {
       const runCall: Parameters<Interruption['inject']>[1] = async (effect, whileHeld) => {
