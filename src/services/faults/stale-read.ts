@@ -48,7 +48,12 @@ function* tryWrittenPairs(search: FaultSearch): Work<void> {
         (name) => name !== first.operation || first.needs.includes(name),
       );
       const group = search.groupOf([first.operation, second.operation].map(actionOf), needs.map(actionOf));
-      yield* search.attempt({ ...group, schedule });
+      const experiment = { ...group, schedule: { ...schedule, isReference: true } } as const;
+      const outcome = yield* search.run(experiment);
+      // A pair that never reads a replica is tried too, so that a fix which reads from the primary can be checked.
+      const isTried =
+        staleReadsOf({ experiment, outcome }, 1).some(({ call }) => call === '2') || !outcome.steps.some((step) => step.isOnReplica);
+      if (isTried) yield* search.attempt({ ...group, schedule });
     }
 }
 
