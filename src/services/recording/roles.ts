@@ -30,7 +30,7 @@ const TOKEN_PARAMETER = /[?&]\w*(token|code|signature)=[^&]{6}/i;
 const MOST_PATHS = 3;
 
 /** Matches keys that reading requests write but that are not cached data, such as sessions and rate limits. */
-const NON_CACHE_KEY = /sess|rate|limit|throttl|lock|csrf|nonce/i;
+const NON_CACHE_KEY = /(?<![a-z])(sess|locks?(?![a-z])|limiter)|rate.?limit|session|throttl|csrf|nonce/i;
 /** The maximum number of reading requests per cache that become operations. */
 const MOST_FILLS = 4;
 

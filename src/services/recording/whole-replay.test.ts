@@ -45,3 +45,11 @@ it('a view that fills a cache is an operation, but a view that extends a session
   const views = ['banner', 'sess:#', 'ratelimit:#'].map((place, i) => get(`/page${'abc'[i]}`, { effects: [{ kind: 'cache', place }] }));
   expect(programOf(views).operations.map(({ request }) => request)).toEqual(['GET /pagea']);
 });
+
+it.each(['/healthcare/plans', '/teams/7/metrics'])('the view %s is kept, although its path resembles a health check', (path) => {
+  expect(entriesToKeep([get(path), save]).map(({ reduced }) => reduced.request.path)).toContain(path);
+});
+
+it.each(['exchange_rate:#', 'blocks:#', 'assessment:#'])('a view that fills the key %s is an operation', (place) => {
+  expect(programOf([get('/page', { effects: [{ kind: 'cache', place }] })]).operations).toHaveLength(1);
+});

@@ -7,7 +7,7 @@ const MOST_VIEWS_BETWEEN_WRITES = 12;
 const ASSET_TYPE = /^(image|font|audio|video)\/|css|javascript|wasm|event-stream/;
 const ASSET_PATH = /\.(ico|png|jpe?g|gif|svg|webp|css|m?js|map|woff2?|ttf|webmanifest)$/i;
 /** Such a route describes the process that answers, so its answers differ between instances on purpose. */
-const PROCESS_ROUTE = /\/(_?health\w*|livez|readyz|ping|metrics|actuator|debug)(\/|$)/i;
+const PROCESS_ROUTE = /^(\/api)?(\/v\d+)?\/(_?health(z|_?check)?|livez|readyz|ping|metrics|actuator|debug)(\/|$)/i;
 
 /** On a private copy of a database, a request's URL or body may contain stored data, which must stay out of the recording. */
 function mayRevealData({ entry: { request, lookedUpValues } }: PlannedRequest): boolean {
