@@ -100,14 +100,14 @@ export function diagnoseReplay(kind: FaultCause, { isDamaging, wrongId }: Blamea
   const harmful = steps.find((step) => Number(step.call) > change.id && hasEffect(step) && isDamaging(step));
   const victim = calls.find(({ id }) => id === (harmful ? Number(harmful.call) : wrongId)) ?? change;
   const writes = stepsOfCall(trial, change.id).filter(hasEffect);
-  // A read that the victim repeats is up to date, so it cannot be the cause.
-  const repeated = victim === change ? [] : stepsOfCall(trial, victim.id);
-  const earlier = steps.filter(
-    (step) => Number(step.call) < change.id && step.kind === 'read' && !repeated.some(({ signature }) => signature === step.signature),
-  );
+  // Data that the victim reads from the database is up to date, so a write to other data is the likelier cause.
+  const ofVictim = victim === change ? [] : stepsOfCall(trial, victim.id);
+  const unread = writes.filter((write) => !ofVictim.some(({ reads }) => intersects(reads, write.writes)));
+  const suspects = unread.length > 0 ? unread : writes;
+  const isRepeated = ({ signature }: ServiceStep): boolean => ofVictim.some((step) => step.signature === signature);
+  const earlier = steps.filter((step) => Number(step.call) < change.id && step.kind === 'read' && !isRepeated(step));
   const readsChanged = (write: ServiceStep): ServiceStep | undefined => earlier.findLast(({ reads }) => intersects(reads, write.writes));
-  const isUnread = (write: ServiceStep): boolean => !repeated.some(({ reads }) => intersects(reads, write.writes));
-  const rival = writes.find(readsChanged) ?? writes.find(isUnread) ?? writes[0];
+  const rival = suspects.find(readsChanged) ?? suspects[0];
   return { kind, first: rival && readsChanged(rival), rival, harmful, calls: [change, victim] };
 }
 

@@ -268,7 +268,7 @@ const SUGGESTIONS: { readonly [kind in RaceKind]: (terms: Terms) => Suggestion }
   'stale instance': ({ first, earlier, other }) => [
     'shared-state',
     first === undefined
-      ? `Let ${other.operation} store its change in the database or in another shared store, and read it from there for each request.`
+      ? `For each request, read what ${other.operation} changes from the database or another shared store, and keep no copy in the instance.`
       : `Repeat ${earlier} for each request, or keep its result in a shared cache. Or let ${other.operation} tell all instances to drop their copy.`,
   ],
   'file on one disk': () => [
