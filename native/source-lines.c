@@ -1,19 +1,22 @@
 /*
- * Preloaded into real services. While the file `switch/on` exists beside this library, each write of PHP, Ruby or a JVM to a socket
- * appends the stack of its thread to `writes.jsonl` (see src/services/real-runner/sources/write-log.ts). So it knows no driver.
+ * Preloaded into real services. While the file `switch/on` exists beside this library, each write of PHP, Ruby, a JVM or Rust to a
+ * socket appends the stack of its thread to `writes.jsonl` (see src/services/real-runner/sources/write-log.ts). So it knows no driver.
  * It finds the functions of each runtime by their exported names, and needs no headers. A runtime that lacks one gets no lines.
  */
 #define _GNU_SOURCE
 #include <dlfcn.h>
 #include <errno.h>
+#include <execinfo.h>
 #include <fcntl.h>
 #include <limits.h>
+#include <link.h>
 #include <netinet/in.h>
 #include <stdbool.h>
 #include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/mman.h>
 #include <sys/syscall.h>
 #include <sys/uio.h>
 #include <unistd.h>
@@ -130,13 +133,58 @@ static bool put_java_stack(FILE *out) {
   return true;
 }
 
+/* Whether the symbols of the executable include the function that calls `main` in Rust. A program that only links a Rust library lacks it. */
+static bool is_rust_program(void) {
+  static const char NAME[] = "lang_start_internal";
+  int file = open("/proc/self/exe", O_RDONLY | O_CLOEXEC);
+  if (file < 0) return false;
+  size_t size = lseek(file, 0, SEEK_END);
+  char *image = mmap(NULL, size, PROT_READ, MAP_PRIVATE, file, 0);
+  close(file);
+  if (image == MAP_FAILED) return false;
+  const ElfW(Ehdr) *header = (void *)image;
+  const ElfW(Shdr) *sections = (void *)(image + header->e_shoff);
+  bool is_rust = false, has_sections = header->e_shoff + header->e_shnum * sizeof *sections <= size;
+  for (int i = 0; has_sections && i < header->e_shnum; i++)
+    if (sections[i].sh_type == SHT_STRTAB && memmem(image + sections[i].sh_offset, sections[i].sh_size, NAME, sizeof NAME - 1))
+      is_rust = true;
+  munmap(image, size);
+  return is_rust;
+}
+
+/* Writes the path of the executable, and the addresses of its calls. An async function is on the stack while it is polled. */
+static bool put_rust_stack(FILE *out) {
+  static enum { UNKNOWN, RUST, OTHER } language;
+  if (language == UNKNOWN) language = is_rust_program() ? RUST : OTHER;
+  if (language == OTHER) return false;
+  char path[PATH_MAX];
+  void *returns[MOST_FRAMES];
+  ssize_t length = readlink("/proc/self/exe", path, sizeof path);
+  if (length < 0) return false;
+  put_bytes(out, path, length);
+  for (int i = 0, count = backtrace(returns, MOST_FRAMES); i < count; i++) {
+    struct link_map *object;
+    /* The executable is the object without a name. */
+    if (dladdr1(returns[i], &(Dl_info){0}, (void **)&object, RTLD_DL_LINKMAP) && !*object->l_name)
+      fprintf(out, "\\n%zu", (size_t)returns[i] - 1 - object->l_addr);
+  }
+  return true;
+}
+
+static const char *put_stack(FILE *out, bool may_call_java) {
+  if (put_php_stack(out)) return "php";
+  if (put_ruby_stack(out)) return "ruby";
+  if (may_call_java && put_java_stack(out)) return "java";
+  return put_rust_stack(out) ? "rust" : "";
+}
+
 static void note(const void *data, size_t size, int port, bool may_call_java) {
   char *entry, folder[PATH_MAX];
   size_t length;
   FILE *out = open_memstream(&entry, &length);
   if (!out) return;
   fputs("{\"stack\":\"", out);
-  const char *runtime = put_php_stack(out) ? "php" : put_ruby_stack(out) ? "ruby" : may_call_java && put_java_stack(out) ? "java" : "";
+  const char *runtime = put_stack(out, may_call_java);
   fprintf(out, "\",\"runtime\":\"%s\",\"port\":%d,\"folder\":\"", runtime, port);
   put_text(out, getcwd(folder, sizeof folder) ? folder : "/");
   fputs("\",\"text\":\"", out);

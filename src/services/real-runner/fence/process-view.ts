@@ -13,6 +13,7 @@ const AGENT_PID = 2;
 /** Among the fields of a `stat` file after the name. */
 const THREAD_COUNT = 17;
 const LISTEN = /^ *\d+: ([\dA-F]+):([\dA-F]{4}) \S+ 0A /gm;
+const CONNECTED = /^ *\d+: [\dA-F]+:([\dA-F]{4}) \S+ 01(?: +\S+){5} +(\d+)/gm;
 const SHARED_MAPPING = /^\S+ rw.s \S+ \S+ \S+ +(\/.*)$/gm;
 
 function hostOf(hex: string): string {
@@ -74,12 +75,12 @@ export class ProcessView {
   }
 
   /** The folders in /proc of the commands' processes. */
-  get #processes(): readonly string[] {
+  get processFolders(): readonly string[] {
     return namesIn(this.#proc).flatMap((pid) => (Number(pid) > AGENT_PID ? `${this.#proc}/${pid}` : []));
   }
 
   #descriptors(): readonly { readonly path: string; readonly info: string }[] {
-    return this.#processes.flatMap((folder) =>
+    return this.processFolders.flatMap((folder) =>
       namesIn(`${folder}/fd`).flatMap((fd) => {
         const path = attempt(() => readlinkSync(`${folder}/fd/${fd}`));
         return path?.startsWith('/') === true ? { path, info: `${folder}/fdinfo/${fd}` } : [];
@@ -89,7 +90,7 @@ export class ProcessView {
 
   /** Whether a process has loaded a program or a library whose path matches. */
   hasLoaded(path: RegExp): boolean {
-    return this.#processes.some((folder) => path.test(readText(`${folder}/maps`) ?? ''));
+    return this.processFolders.some((folder) => path.test(readText(`${folder}/maps`) ?? ''));
   }
 
   /** The paths of the files that the processes have open. */
@@ -104,7 +105,7 @@ export class ProcessView {
 
   /** The files that the processes can write through shared memory. */
   mappedFiles(): readonly string[] {
-    return this.#processes.flatMap((folder) =>
+    return this.processFolders.flatMap((folder) =>
       Array.from((readText(`${folder}/maps`) ?? '').matchAll(SHARED_MAPPING), ([, path = '']) => path),
     );
   }
@@ -126,10 +127,21 @@ export class ProcessView {
   }
 
   /** Takes milliseconds, because the kernel walks a table whose size follows the machine's memory. */
-  listeningEndpoints(): readonly Endpoint[] {
+  #readSocketTables(): string {
     const tables = namesIn(`/proc/${this.#pid}/net`).filter((name) => name === 'tcp' || name === 'tcp6');
-    const text = tables.map((name) => readFileSync(`/proc/${this.#pid}/net/${name}`, 'latin1')).join('');
-    return Array.from(text.matchAll(LISTEN), ([, host = '', port = '']) => ({ host: hostOf(host), port: Number.parseInt(port, 16) }));
+    return tables.map((name) => readFileSync(`/proc/${this.#pid}/net/${name}`, 'latin1')).join('');
+  }
+
+  listeningEndpoints(): readonly Endpoint[] {
+    const sockets = this.#readSocketTables().matchAll(LISTEN);
+    return Array.from(sockets, ([, host = '', port = '']) => ({ host: hostOf(host), port: Number.parseInt(port, 16) }));
+  }
+
+  /** The inodes of the connected sockets with this local port. */
+  socketInodesAt(port: number): readonly number[] {
+    return [...this.#readSocketTables().matchAll(CONNECTED)].flatMap(([, own, inode]) =>
+      Number(`0x${own}`) === port ? Number(inode) : [],
+    );
   }
 
   /** A counter of the namespace: the connections that were refused or are open, or the segments that were sent. */

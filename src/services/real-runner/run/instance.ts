@@ -75,8 +75,8 @@ export class Instance implements TappedInstance, HttpTarget {
     mkdirSync(options.folder);
     this.dataFolder = options.files.createDataFolder(options.id);
     this.output = new Output(join(options.folder, 'output.log'));
-    this.sources = new Sources(options.folder, options.files.root);
     this.machine = new Machine(options.isFenced ? [...options.clockPrefix, ...options.files.entrance] : null);
+    this.sources = new Sources(options.folder, options.files.root, this.machine.view);
   }
 
   get isUp(): boolean {

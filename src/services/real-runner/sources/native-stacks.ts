@@ -3,11 +3,12 @@ import { basename, join, relative, resolve } from 'node:path';
 import { getOrCreate, groupBy } from '../../../base/core/index.ts';
 import { entriesOf, readText } from '../../../base/node/optional-files.ts';
 import type { Position } from '../../experiments/index.ts';
+import { RustLines } from './rust-lines.ts';
 
 /** The texts have one character for each byte. */
 export interface NativeStack {
-  readonly runtime: 'php' | 'ruby' | 'java';
-  /** As the runtime prints it. */
+  readonly runtime: 'php' | 'ruby' | 'java' | 'rust';
+  /** As the runtime prints it. For Rust: the path of the executable, and then an address on each line. */
   readonly stack: string;
   /** The working folder of the process. */
   readonly folder: string;
@@ -37,9 +38,33 @@ export class NativeStacks {
   /** For each searched folder, its source files by their names. */
   readonly #javaSources = new Map<string, ReadonlyMap<string, readonly string[]>>();
   readonly #packages = new Map<string, string>();
+  /** By the paths of the executables. */
+  readonly #rustLines = new Map<string, RustLines>();
+  readonly #ownFolder: string;
+  readonly #filesRoot: string;
+
+  /** `filesRoot` leads to the files of the instance, among them an executable that `setup` has built. */
+  constructor(ownFolder: string, filesRoot: string) {
+    this.#ownFolder = ownFolder;
+    this.#filesRoot = filesRoot;
+  }
+
+  get rustProblem(): string | undefined {
+    return [...this.#rustLines.values()].find(({ problem }) => problem !== undefined)?.problem;
+  }
+
+  close(): void {
+    for (const lines of this.#rustLines.values()) lines.close();
+  }
 
   positionsOf(noted: NativeStack): readonly Position[] {
     const [stack, folder] = [decode(noted.stack), decode(noted.folder)];
+    if (noted.runtime === 'rust') {
+      const [executable = '', ...addresses] = stack.split('\n');
+      const answerFile = join(this.#ownFolder, `addresses-${this.#rustLines.size}.txt`);
+      const lines = getOrCreate(this.#rustLines, executable, () => new RustLines(this.#filesRoot + executable, answerFile));
+      return lines.positionsOf(addresses.map(Number));
+    }
     if (noted.runtime === 'java')
       return [...stack.matchAll(JAVA_FRAME)].flatMap(([, prefix = '', name = '', line]) => {
         const path = this.#findJavaSource(folder, prefix, name) ?? this.#findJavaSource(process.cwd(), prefix, name);

@@ -4,15 +4,17 @@ import { copyFileSync, mkdirSync, realpathSync, rmSync, writeFileSync } from 'no
 import { delimiter, join } from 'node:path';
 import { parseJson } from '../../../base/core/index.ts';
 import { buildPreload } from '../../../base/node/native-code.ts';
-import { CARRIERS, isInPackage, type SourceFrame, SourcePlaces, selectCallers } from '../../experiments/index.ts';
+import { CARRIERS, isInPackage, type Position, type SourceFrame, SourcePlaces, selectCallers } from '../../experiments/index.ts';
 import type { Exchange } from '../../wire/index.ts';
+import type { ProcessView } from '../fence/process-view.ts';
 import { withFilesAt } from '../files/redirect.ts';
 import type { Variables } from '../program.ts';
+import { GoStacks } from './go-stacks.ts';
 import { NativeStacks } from './native-stacks.ts';
 import { preloadScript } from './preload.ts';
 import { pythonPreloadScript } from './python-preload.ts';
 import { positionInComments, sourceInComments } from './sql-comments.ts';
-import { WriteLog } from './write-log.ts';
+import { type TracedWrite, WriteLog } from './write-log.ts';
 
 const MOST_FILES = 2;
 const LIBRARY = 'source-lines.so';
@@ -53,8 +55,11 @@ export class Sources {
   readonly #log: string;
   readonly #filesRoot: string;
   readonly #places = new SourcePlaces();
-  readonly #nativeStacks = new NativeStacks();
-  /** Why PHP, Ruby and Java get no lines. Null while the C library is in use. */
+  readonly #view: ProcessView | null;
+  readonly #nativeStacks: NativeStacks;
+  /** Undefined while nothing is traced, and without the fence. */
+  #goStacks: GoStacks | undefined;
+  /** Why PHP, Ruby, Java and Rust get no lines. Null while the C library is in use. */
   libraryProblem: string | null = null;
   /** A built file without a source map, in the stack of a step that got no line of the service's own. */
   unmappedFile: string | undefined;
@@ -62,11 +67,13 @@ export class Sources {
   #writes: WriteLog | null = null;
 
   /** `parent` is the folder of the instance. `filesRoot` leads to its files, among them the source maps that `setup` has built. */
-  constructor(parent: string, filesRoot = '') {
+  constructor(parent: string, filesRoot = '', view: ProcessView | null = null) {
+    this.#view = view;
     this.#filesRoot = filesRoot;
     mkdirSync(join(parent, 'sources', 'switch'), { recursive: true });
     const folder = realpathSync(join(parent, 'sources'));
     this.folder = folder;
+    this.#nativeStacks = new NativeStacks(folder, filesRoot);
     this.#script = join(folder, 'preload.cjs');
     this.#marker = join(folder, 'switch', 'on');
     this.#log = join(folder, 'writes.jsonl');
@@ -78,6 +85,10 @@ export class Sources {
     } catch (error) {
       this.libraryProblem = (error as Error).message;
     }
+  }
+
+  get rustProblem(): string | undefined {
+    return this.#nativeStacks.rustProblem;
   }
 
   /** `output` is that of a failed start. Returns true if it blames the C library, as a program for another libc does. */
@@ -103,15 +114,26 @@ export class Sources {
 
   /** Tracing makes a process of Node.js several times slower. */
   startTracing(): void {
-    this.#writes?.close();
+    this.#closeReaders();
     this.#writes = new WriteLog(this.#log);
+    if (this.#view !== null) this.#goStacks = new GoStacks(this.#view);
     writeFileSync(this.#marker, '');
   }
 
   stopTracing(): void {
-    this.#writes?.close();
-    this.#writes = null;
+    this.#closeReaders();
     rmSync(this.#marker, { force: true });
+  }
+
+  #closeReaders(): void {
+    for (const reader of [this.#writes, this.#goStacks, this.#nativeStacks]) reader?.close();
+    this.#writes = null;
+    this.#goStacks = undefined;
+  }
+
+  #positionsOf(write: TracedWrite | undefined, clientPort: number | undefined): readonly Position[] {
+    if (write !== undefined) return 'runtime' in write ? this.#nativeStacks.positionsOf(write) : write.frames;
+    return clientPort === undefined ? [] : (this.#goStacks?.positionsOf(clientPort) ?? []);
   }
 
   /** Call it as soon as the bytes of a request have arrived, so that no later write of the same bytes is taken for them. */
@@ -120,7 +142,7 @@ export class Sources {
     const [sql] = needsSql ? [parseJson(exchange?.whole ?? '')].flat() : [];
     // Python logs the SQL text, which the bytes that execute a prepared statement do not contain.
     const write = this.#writes?.find(bytes, clientPort) ?? (typeof sql === 'string' ? this.#writes?.find(Buffer.from(sql)) : undefined);
-    const positions = write === undefined ? [] : 'runtime' in write ? this.#nativeStacks.positionsOf(write) : write.frames;
+    const positions = this.#positionsOf(write, clientPort);
     const callers = positions.length === 0 ? null : withFilesAt(this.#filesRoot, () => this.#places.callersOf(positions));
     const stack = selectCallers(callers?.frames ?? []);
     if (stack.every(({ file }) => isInPackage(file))) this.unmappedFile ??= callers?.unmappedFile;

@@ -1,0 +1,76 @@
+/** Turns the addresses of a Rust program into source lines with `addr2line`, which is installed with every C compiler. */
+import { type ChildProcess, spawn } from 'node:child_process';
+import { closeSync, openSync, readFileSync } from 'node:fs';
+import type { Position } from '../../experiments/index.ts';
+import { waitBlocking } from './blocking-wait.ts';
+
+const LONGEST_WAIT_MS = 20_000;
+/** Each address is echoed on a line, which is followed by its position and those of the calls that have inlined it. */
+const ANSWER = /^(0x[\da-f]+)\n((?:(?!0x).*\n)+)/gm;
+const POSITION = /^(\/.*):([1-9]\d*)(?: \(.*\))?$/gm;
+/** Registry and git dependencies, the standard library, vendored crates, and the output of build scripts. */
+const LIBRARY = /\/(registry\/src|git\/checkouts|rustlib|vendor|build\/[\w-]+-[\da-f]{16}\/out)\/|^\/rustc?\//;
+
+export class RustLines {
+  readonly #executable: string;
+  readonly #answerFile: string;
+  /** The project's own positions, for each address that was looked up. */
+  readonly #known = new Map<number, readonly Position[]>();
+  /** It stays between lookups, because loading the debug information takes up to seconds. */
+  #tool: ChildProcess | null = null;
+  #hasFailed = false;
+
+  constructor(executable: string, answerFile: string) {
+    this.#executable = executable;
+    this.#answerFile = answerFile;
+  }
+
+  /** Why the program gets no lines, and what to do. Undefined if any address has a line. */
+  get problem(): string | undefined {
+    if (this.#hasFailed) return 'Rust needs `addr2line` from binutils, which is not installed or did not answer in time';
+    if ([...this.#known.values()].some((positions) => positions.length > 0)) return undefined;
+    return 'the Rust program has no debug information. Use a debug build, or set `debug = "line-tables-only"` in its Cargo profile';
+  }
+
+  /** `addresses` are relative to the executable's load address. */
+  positionsOf(addresses: readonly number[]): readonly Position[] {
+    const unknown = addresses.filter((address) => !this.#known.has(address));
+    if (unknown.length > 0 && !this.#hasFailed) this.#hasFailed = !this.#lookUp(unknown);
+    return addresses.flatMap((address) => this.#known.get(address) ?? []);
+  }
+
+  #lookUp(addresses: readonly number[]): boolean {
+    this.#tool ??= this.#startTool();
+    if (this.#tool.pid === undefined) return false;
+    const start = readFileSync(this.#answerFile).length;
+    // The echo of the last address, 0, shows that the answers before it are complete.
+    this.#tool.stdin?.write(`${addresses.map((address) => address.toString(16)).join('\n')}\n0\n`);
+    const answers = waitBlocking(() => {
+      const text = readFileSync(this.#answerFile).toString('utf8', start);
+      return /^0x0+\n/m.test(text) ? text : undefined;
+    }, LONGEST_WAIT_MS);
+    for (const [, address, lines = ''] of (answers ?? '').matchAll(ANSWER)) {
+      const positions = Array.from(lines.matchAll(POSITION), ([, path = '', line]) => ({ path, line: Number(line), column: 1 }));
+      this.#known.set(
+        Number(address),
+        positions.filter(({ path }) => !LIBRARY.test(path)),
+      );
+    }
+    return answers !== undefined;
+  }
+
+  #startTool(): ChildProcess {
+    const output = openSync(this.#answerFile, 'w');
+    const tool = spawn('addr2line', ['--addresses', '--inlines', '--exe', this.#executable], { stdio: ['pipe', output, 'ignore'] });
+    closeSync(output);
+    // A tool that is missing or has ended only leaves the statements without lines.
+    tool.on('error', () => undefined).stdin?.on('error', () => undefined);
+    return tool;
+  }
+
+  /** A later lookup starts the tool again. */
+  close(): void {
+    this.#tool?.kill();
+    this.#tool = null;
+  }
+}

@@ -1,0 +1,42 @@
+/** A lost update gets its two lines with the usual drivers of Go and Rust. The builds download their packages. */
+import { describe, expect, it } from 'vitest';
+import { whyNoFence } from '../../src/services/real-runner/index.ts';
+import {
+  GO_GORM,
+  GO_PGX,
+  GO_REDIS,
+  GO_SQL,
+  goService,
+  isInstalled,
+  RUST_DIESEL,
+  RUST_SQLX,
+  rustOnRedis,
+  searchCompiled,
+} from './compiled-services.ts';
+
+const PGX = 'github.com/jackc/pgx/v5@v5.9.2';
+
+describe.skipIf(whyNoFence() !== null || !isInstalled('go'))('a lost update in Go (needs namespaces and Go)', () => {
+  it.each([
+    ['database/sql', goService(PGX, GO_SQL), 'postgres'],
+    ['a batch of pgx in generated code', goService(PGX, GO_PGX), 'postgres'],
+    ['GORM', goService('gorm.io/driver/mysql@v1.5.7 gorm.io/gorm@v1.31.2', GO_GORM), 'mysql'],
+    ['trimmed paths in a position-independent program', goService('', GO_REDIS, '-trimpath -buildmode=pie'), 'redis'],
+  ])('has its lines with %s', async (_name, service, database) => {
+    expect(await searchCompiled(service, database)).toEqual({ lines: ['till.go:2', 'till.go:3'], notes: [] });
+  });
+});
+
+describe.skipIf(whyNoFence() !== null || !isInstalled('cargo'))('a lost update in Rust (needs namespaces and Cargo)', () => {
+  it.each([
+    ['sqlx', RUST_SQLX],
+    ['Diesel', RUST_DIESEL],
+  ])('has its lines with %s', async (_name, service) => {
+    expect(await searchCompiled(service, 'postgres')).toEqual({ lines: ['till.rs:2', 'till.rs:3'], notes: [] });
+  });
+
+  it('is found without lines in a build without debug information, and the report says what to change', async () => {
+    const notes = [expect.stringContaining('debug = "line-tables-only"')];
+    expect(await searchCompiled(rustOnRedis('-O'), 'redis')).toEqual({ lines: [null, null], notes });
+  });
+});
