@@ -1,6 +1,6 @@
 /**
  * The test commands: `test.ts LEVEL [arguments of vitest]`, where LEVEL is `test`, `ci` or `all` (see CONTRIBUTING.md).
- * Without arguments, `ci` and `all` also check types and format. Every step runs whatever the others say, and the last
+ * Without arguments, `ci` and `all` also check types and format, and so does the first `--shard=1/N`. Every step runs whatever the others say, and the last
  * lines sum up. `all --oldest TIME` runs only the long tests whose last pass is oldest. `test` builds only if a selected file
  * may need `dist`.
  */
@@ -61,10 +61,11 @@ async function main(level: Level, args: readonly string[]): Promise<void> {
   const oldest = await parseOldest(level, args);
   const missing = checkInstalled();
   if (missing.length > 0) throw new LightconeError('LC_ENVIRONMENT', `${missing.join('; ')}: run \`npm ci\``);
-  const isWhole = args.length === 0;
+  const shard = /^--shard=(\d+)\/\d+$/.exec(args.join(' '))?.[1];
+  const isWhole = args.length === 0 || shard !== undefined;
   // Some tests and the other type checks read `dist`, so it is built first, while missing servers are installed.
   const building = buildFor(level, args);
-  const lacking = isWhole || oldest !== null ? await prepareServers(process.env) : [];
+  const lacking = isWhole || level === 'all' ? await prepareServers(process.env) : [];
   if (level === 'all' && mayInstall(process.env))
     for (const failure of await installFurtherServers()) console.log(`LC_ENVIRONMENT: ${failure}`);
   // The MongoDB that the tests install is not on the PATH, where the long tests on real processes would look for it.
@@ -86,7 +87,7 @@ async function main(level: Level, args: readonly string[]): Promise<void> {
   // In CI, `bin/lightcone.js` runs `dist`, as it does for users. The other levels and the documented commands run the sources.
   const environment = level === 'ci' ? { LIGHTCONE_BUILT_CHECKOUT: resolve(root) } : {};
   const tests = async (): Promise<Step[]> => (oldest === null ? [await runSuite(level, args, environment)] : runOldestTests(oldest));
-  const [checked, tested] = await Promise.all([isWhole && level !== 'test' ? checks() : [], tests()]);
+  const [checked, tested] = await Promise.all([isWhole && level !== 'test' && (shard ?? '1') === '1' ? checks() : [], tests()]);
   steps.push(...checked, ...tested);
   if (isWhole && isContinuous(process.env)) {
     const failed = lacking.length === 0 ? 0 : 1;

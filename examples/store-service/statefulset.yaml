@@ -57,7 +57,7 @@ spec:
                 matchLabels: { app.kubernetes.io/name: lightcone-store }
       containers:
         - name: store
-          image: lightcone-store:0.1.0
+          image: lightcone-store:0.2.0
           command:
             - lightcone
             - up
