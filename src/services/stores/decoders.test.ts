@@ -128,6 +128,15 @@ describe('the decoders', () => {
     ]);
   });
 
+  it('count the rows of a read that the client has limited, but not those of such a write', () => {
+    const limited = (sql: string): Turn => [
+      join(message('P', `\0${sql}\0`, int(2, 0)), bind('', 7), message('E', '\0', int(4, 1)), sync),
+      join(message('1'), message('2'), message('D', int(2, 1), sized(int(8, 300))), message('s'), ready),
+    ];
+    const turns = [...postgres.slice(0, 2), ...['SELECT n FROM t WHERE id = $1', 'UPDATE t SET n = $1 RETURNING n'].map(limited)];
+    expect(decoded(new PostgresDecoder(), turns).map(({ rowCount }) => rowCount)).toEqual([1, undefined]);
+  });
+
   it('give the commands, replies and errors of Redis as fields, without a password', () => {
     const turns: Turn[] = [...redis.slice(0, 2), [join(command('lpush', 'n', 'x')), join('-WRONGTYPE not a list\r\n')]];
     const exchanges = decoded(new RedisDecoder(), turns);

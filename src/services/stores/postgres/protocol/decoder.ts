@@ -49,6 +49,12 @@ class Execution {
     });
   }
 
+  /** The client has limited the rows, as sqlx does to fetch one. For a read that equals LIMIT, but a write may have changed further rows. */
+  suspend(): void {
+    const isRead = this.exchange.accesses.every(({ writes }) => !writes);
+    this.complete(isRead ? `SELECT ${this.#statement.rowCount}` : '');
+  }
+
   fail(body: Buffer): void {
     const code = errorField(body, 'C');
     this.#statement.fail(code, errorField(body, 'M'), code === UNIQUE_VIOLATION);
@@ -149,7 +155,8 @@ export class PostgresDecoder implements Decoder {
       if (type === 'T') execution.prepared.columns = columnsOf(body);
       if (type === 'D') execution.addRow(body);
       if (!'CIs'.includes(type)) return [];
-      execution.complete(textsIn(body)[0] ?? '');
+      if (type === 's') execution.suspend();
+      else execution.complete(textsIn(body)[0] ?? '');
       if (head.type === 'Q') {
         execution.prepared.columns = [];
         return [];
