@@ -54,7 +54,7 @@ export class Outside {
   /** With the same seed, stubs make up the same ids. */
   beginExperiment(state: unknown, seed: number): void {
     this.#context = { state, random: new Random(seed, 'stubs') };
-    this.provider.usedCodes.clear();
+    this.provider.spentGrants.clear();
     this.beginPhase();
   }
 

@@ -70,3 +70,29 @@ it.each([{}, { user: 'bob', response_mode: 'form_post' }])('the page for %j esca
   expect(page).toContain('name="state"');
   expect(page).not.toContain('<b>');
 });
+
+it('a refresh token works once in each experiment, and not after its revocation', async () => {
+  const { json, send, outside } = open();
+  const refresh = (token: string) => json('/token', { grant_type: 'refresh_token', refresh_token: token });
+  const first = (await json('/token', { grant_type: 'password', username: 'bob', scope: 'openid' })).refresh_token;
+  const second = (await refresh(first)).refresh_token;
+  expect((await refresh(first)).error).toBe('invalid_grant');
+  await send('/protocol/openid-connect/revoke', { token: second });
+  expect((await refresh(second)).error).toBe('invalid_grant');
+  expect(await json('/protocol/openid-connect/token/introspect', { token: second })).toEqual({ active: false });
+  outside.beginExperiment({}, 1);
+  expect(await refresh(first)).toHaveProperty('access_token');
+});
+
+it.each([
+  ['shop:se:cret', 'shop'],
+  ['urn:shop:web:secret', 'urn:shop:web'],
+])('the login %s belongs to the client %s', async (login, client) => {
+  const request = { method: 'POST', path: '/token', headers: { authorization: `Basic ${btoa(login)}` } };
+  const answer = await open().outside.answer(ISSUER, { ...request, body: Buffer.from('grant_type=password&scope=openid') }, 1);
+  expect(decodeJwt(JSON.parse(String(answer?.body)).id_token).aud).toBe(client);
+});
+
+it('user info refuses a bad token with status 401', async () => {
+  expect((await open().send('/protocol/openid-connect/userinfo', { access_token: 'bad' }))?.status).toBe(401);
+});

@@ -13,11 +13,14 @@ import { deriveSigningKey, KEY_HEADER, type SigningKey } from './signing-key.ts'
 /** The host of the pages. It never resolves (RFC 6761), so an address that the recorder fails to rewrite leads nowhere. */
 export const PAGE_HOST = 'login.lightcone.invalid';
 const REFRESH_PREFIX = 'lightcone-refresh-1';
+const GOOGLE = 'https://accounts.google.com';
 const LIFETIME_S = 3600;
 const DISCOVERY_PATH = /\/+\.well-known\/openid-configuration\/?$/;
 const TOKEN_PATH = /(\/protocol\/openid-connect|\/oauth2?|\/connect|\/v1)?\/token\/?$/;
 const KEYS_PATH = /\/(jwks(\.json)?|(openid-connect|oauth2|discovery)\/(.*\/)?(certs|keys))\/?$/;
 const ENDPOINT_PATH = /\/(token|auth(orize)?|userinfo|introspect|logout|certs|keys|jwks[.\w]*)\/?$/;
+/** The first colon ends the client's id (RFC 7617), unless that id is a URI which the client has not encoded. */
+const CLIENT_IN_LOGIN = /^(?:urn|https?|api):.*(?=:)|^[^:]*/;
 
 const pack = (prefix: string, grant: object): string =>
   prefix + Buffer.from(JSON.stringify({ id: randomUUID(), ...grant })).toString('base64url');
@@ -42,7 +45,7 @@ function claimsOf(user: string): object {
 
 function clientOf(fields: Fields, authorization: string): string {
   const basic = Buffer.from(/^basic (.*)/i.exec(authorization)?.[1] ?? '', 'base64').toString();
-  return fields.client_id ?? decode(fields.client_assertion?.split('.')[1]).sub ?? percentDecode(basic.replace(/:[^:]*$/, ''));
+  return fields.client_id ?? decode(fields.client_assertion?.split('.')[1]).sub ?? percentDecode(CLIENT_IN_LOGIN.exec(basic)?.[0] ?? '');
 }
 
 const metadataOf = (issuer: string, base: string): object => ({
@@ -65,8 +68,11 @@ const metadataOf = (issuer: string, base: string): object => ({
 });
 
 export class OpenIdProvider {
-  /** A code works once in each experiment. Otherwise a repeated callback would show races that a real provider prevents. */
-  readonly usedCodes = new Set<string>();
+  /**
+   * The codes and refresh tokens that were used or revoked in this experiment. A repeated callback would otherwise show races that a real
+   * provider prevents, and two simultaneous refreshes would hide a race that a provider with rotation shows.
+   */
+  readonly spentGrants = new Set<string>();
   /** Where a browser is sent for an address of the service. */
   returnAddressOf = (url: URL): URL => url;
   readonly #configured: readonly string[];
@@ -93,7 +99,7 @@ export class OpenIdProvider {
     const base = address.replace(TOKEN_PATH, '');
     const { origin, pathname } = new URL(base);
     if (this.#discovered.has(base) || this.#configured.includes(this.#issuerAt(base))) return this.#issuerAt(base);
-    if (origin.endsWith('.googleapis.com')) return 'https://accounts.google.com';
+    if (origin.endsWith('.googleapis.com')) return GOOGLE;
     const isRelated = (each: string): boolean =>
       pathname.includes('/realms/') ? each.endsWith(pathname) : new URL(each).origin === origin;
     const issuers = this.#configured.map((each) => each.replace(DISCOVERY_PATH, ''));
@@ -113,14 +119,22 @@ export class OpenIdProvider {
     if (fields.response_type !== undefined && fields.client_id !== undefined) return this.#authorize(fields);
     const afterLogout = fields.post_logout_redirect_uri ?? (address.endsWith('/v2/logout') ? fields.returnTo : undefined);
     if (afterLogout !== undefined) return this.#sendBack(afterLogout, fields, {});
+    if (/revo(ke|cation)\/?$/.test(address) && fields.token?.startsWith(REFRESH_PREFIX)) {
+      this.spentGrants.add(fields.token);
+      return new Response('');
+    }
     if (url.host === PAGE_HOST || /openid-connect\/(revoke|logout)$/.test(address)) return new Response('You are logged out.');
     const [header, payload] = (fields.token ?? fields.access_token ?? authorization.replace(/^bearer /i, '')).split('.', 2).map(decode);
-    if (header?.kid !== KEY_HEADER.kid)
-      return address.endsWith('openid-connect/token/introspect')
-        ? Response.json({ active: unpack(REFRESH_PREFIX, fields.token) !== null })
-        : null;
+    if (header?.kid !== KEY_HEADER.kid) return this.#answerWithoutAccessToken(address, fields.token);
     if (/introspect/i.test(address)) return Response.json({ active: true, ...payload });
     return /user_?info/i.test(address) ? Response.json(claimsOf(String(payload?.email))) : null;
+  }
+
+  #answerWithoutAccessToken(address: string, token = ''): Response | null {
+    if (address.endsWith('openid-connect/userinfo'))
+      return Response.json({ error: 'invalid_token' }, { status: 401, headers: { 'www-authenticate': 'Bearer error="invalid_token"' } });
+    if (!address.endsWith('openid-connect/token/introspect')) return null;
+    return Response.json({ active: unpack(REFRESH_PREFIX, token) !== null && !this.spentGrants.has(token) });
   }
 
   #sendBack(address: string, { state, response_mode: mode }: Fields, result: Fields): Response {
@@ -152,10 +166,12 @@ export class OpenIdProvider {
       if (!isOpenId) return null;
       return isDirect ? this.#issueTokens(issuer, client, { ...fields, user: username }) : refuse('invalid_grant', 'the grant is unknown');
     }
-    if (this.usedCodes.has(code)) return refuse('invalid_grant', 'the code has been used');
+    const presented = code || (fields.refresh_token ?? '');
+    if (this.spentGrants.has(presented)) return refuse('invalid_grant', 'the code or token has been used or revoked');
     const challenge = grant.code_challenge_method === 'S256' ? hash('sha256', verifier, 'base64url') : verifier;
     if ((grant.code_challenge ?? challenge) !== challenge) return refuse('invalid_grant', 'code_verifier does not match code_challenge');
-    if (code !== '') this.usedCodes.add(code);
+    // Google does not rotate refresh tokens, so its clients may keep the first token.
+    if (code !== '' || issuer !== GOOGLE) this.spentGrants.add(presented);
     return this.#issueTokens(issuer, client, grant);
   }
 
