@@ -49,6 +49,32 @@ describe.skipIf(whyNoFence() !== null)('a copy of a running service', { timeout:
       err: expect.stringMatching(/arguments\s+differ.*--verbose\s+--token\s+"\$SECRET_ARGUMENT_4"/s),
     });
   });
+
+  it('is offered before the first guess, and replaces the definition of a failed `record`', async () => {
+    const postgres = await startUsersPostgres();
+    onTestFinished(() => postgres.close());
+    const server = service(HANDLER).replace('.Pool)()', '.Pool)({ connectionString: process.env.SHOP })');
+    const folder = writeProject({ 'app.cjs': server, Procfile: 'web: false' });
+    const own = await startDevelopmentServer(folder, 'node app.cjs', { SHOP: postgres.urlOf('plain') });
+    const script = 'curl -sf -X POST $BASE_URL/orders';
+
+    const failed = await lightcone(folder, ['record', '--run', script]);
+    expect(failed.code).toBe(3);
+    expect(failed.out).toMatch(new RegExp(`^A server of this project is running on port ${own.port}\\b.*--from ${own.port}`));
+    const guessed = readFileSync(join(folder, 'lightcone/program.mjs'), 'utf8');
+
+    const copied = await lightcone(folder, ['record', '--run', script, '--from', String(own.port)]);
+    expect(copied).toMatchObject({ code: 0, out: expect.stringMatching(/has never recorded.*Saved 1 operation/s) });
+    expect(readFileSync(join(folder, '.lightcone/private/replaced-program-1.mjs'), 'utf8')).toBe(guessed);
+  });
+
+  it('does not replace a definition with operations of its own', async () => {
+    const definition = "export default { command: 'true', operations: { buy() {} } };";
+    const folder = writeProject({ 'lightcone/program.mjs': definition, 'shop.sql': DUMP });
+    const { code, err } = await lightcone(folder, ['record', '--from', 'shop.sql']);
+    expect([code, err]).toEqual([2, expect.stringMatching(/needs\s+a\s+definition\s+with/)]);
+    expect(readFileSync(join(folder, 'lightcone/program.mjs'), 'utf8')).toBe(definition);
+  });
 });
 
 const DUMP = `-- for PostgreSQL

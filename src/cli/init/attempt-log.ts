@@ -13,8 +13,11 @@ import {
   withPrintedError,
 } from '../../services/project-reader/index.ts';
 import { describeRefusal } from '../../services/real-runner/index.ts';
+import { PROGRAM } from '../shell/help.ts';
 import { printable } from './trial-report.ts';
 import type { Job } from './trial-steps.ts';
+
+const MOST_NAMES = 8;
 
 function partsOf(draft: BackendDraft): readonly string[] {
   const { databases, servers, workers, port, nodes, envChoice } = draft;
@@ -36,7 +39,9 @@ function describeChanges(draft: BackendDraft, previous: BackendDraft | undefined
     { ...draft.fileVariables, ...draft.env },
   ];
   const changed = Object.keys({ ...before, ...now }).filter((name) => before[name] !== now[name]);
-  const variables = changed.length === 0 ? [] : [`variables: ${changed.map((name) => (name in now ? name : `no ${name}`)).join(', ')}`];
+  const names = changed.slice(0, MOST_NAMES).map((name) => (name in now ? name : `no ${name}`));
+  const rest = changed.length > MOST_NAMES ? ` and ${changed.length - MOST_NAMES} more` : '';
+  const variables = changed.length === 0 ? [] : [`variables: ${names.join(', ')}${rest}`];
   return [...partsOf(draft).filter((part) => !partsOf(previous).includes(part)), ...variables];
 }
 
@@ -57,12 +62,14 @@ export async function withAttemptLog<T>(
   const tried: BackendDraft[] = [];
   let best: BackendDraft | undefined;
   let previousResult = '';
+  let hasStarted = false;
   const print = (lines: readonly string[]): void => {
     for (const line of lines) io.err(`  ${printable(redact(line)).slice(0, 400)}`);
   };
   try {
     return await search({
       onAttempt(draft) {
+        if (hasStarted) io.err('The service starts, but Lightcone tries whether another definition works better.');
         io.err(printable(redact(`Attempt ${tried.length + 1}: ${draft.start.command} (from ${draft.start.source})`)));
         print(describeChanges(draft, tried.at(-1)));
         tried.push(draft);
@@ -72,6 +79,10 @@ export async function withAttemptLog<T>(
         const result = describeResult(exploration);
         print(exploration.failure !== null && result.join() === previousResult ? ['the same failure'] : result);
         previousResult = result.join();
+        hasStarted = exploration.failure === null;
+      },
+      onRepeatedError(count) {
+        io.err(`${count} attempts have ended with the same error, so no further guess is tried.`);
       },
       onBest(draft) {
         best = draft;
@@ -80,7 +91,10 @@ export async function withAttemptLog<T>(
   } catch (error) {
     const next = io.signal.aborted ? keep(best ?? tried.at(-1) ?? firstBackendDraft(backend)) : null;
     if (next !== null)
-      io.breathe(() => `${DEFINITION} has the draft that got furthest. Correct it and run \`${next}\`, or delete it to try anew`);
+      io.breathe(
+        () =>
+          `${DEFINITION} has the draft that got furthest. Correct it and run \`${next}\`, delete it to try anew, or run \`${PROGRAM} record --from PORT\``,
+      );
     throw error;
   }
 }

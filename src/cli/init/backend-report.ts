@@ -5,6 +5,7 @@ import {
   DEFINITION,
   type Exploration,
   type Failure,
+  lacksBuild,
   lacksDependencies,
   pageFailureOf,
 } from '../../services/project-reader/index.ts';
@@ -43,9 +44,13 @@ export const describeUntried = (obstacle: string, options: string): readonly str
   `After that, let this command try the definition and write its operations: ${PROGRAM} init program --operations${options}`,
 ];
 
-export function adviceFor(failure: Failure, { install, folder }: Backend): string {
+export const inFolderOf = ({ folder }: Backend): string => (folder === '.' ? '' : ` in ${folder}`);
+
+export function adviceFor(failure: Failure, backend: Backend): string {
+  const { install, build } = backend;
+  if (build !== undefined && lacksBuild(failure)) return `The project is not built. Run \`${build}\`${inFolderOf(backend)} first.`;
   if (lacksDependencies(failure)) {
-    const how = install === undefined ? '' : `, as with \`${install}\`${folder === '.' ? '' : ` in ${folder}`}`;
+    const how = install === undefined ? '' : `, as with \`${install}\`${inFolderOf(backend)}`;
     return `Something is not installed, and the trial has no network. Install the project's dependencies first${how}.`;
   }
   if (failure.step !== undefined) return 'Change that step of `setup`, or add the variables that it needs to `env`.';

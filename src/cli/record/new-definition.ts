@@ -3,7 +3,7 @@
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { LightconeError } from '../../base/core/index.ts';
-import { COPY_MANIFEST, createRedactor, envFilesAround, PRIVATE_FOLDER } from '../../services/definition/index.ts';
+import { COPY_MANIFEST, createRedactor, envFilesAround, PRIVATE_FOLDER, PublicNames } from '../../services/definition/index.ts';
 import {
   type Backend,
   backendFieldsOf,
@@ -20,7 +20,7 @@ import {
 } from '../../services/project-reader/index.ts';
 import { hasRows } from '../../services/stores/index.ts';
 import { withAttemptLog } from '../init/attempt-log.ts';
-import { adviceFor, describeBackend, describeDoubts } from '../init/backend-report.ts';
+import { adviceFor, describeBackend, describeDoubts, inFolderOf } from '../init/backend-report.ts';
 import { definitionSource } from '../init/definition-template.ts';
 import { createTrialRunner, obstacleOf, refuseEmbeddedDatabase } from '../init/init-backend.ts';
 import { isNodeService, secretFilesOf } from '../init/init-program.ts';
@@ -32,6 +32,7 @@ import type { Io } from '../shell/verb.ts';
 import { addStubs, removeRedis } from './definition-edits.ts';
 import type { MadeCopy } from './from.ts';
 import { isUntracked } from './sqlite-notices.ts';
+import { offerRunningServer } from './unused-definition.ts';
 
 export interface NewDefinition {
   /** Why its services do not start. The project's tests may run all the same. */
@@ -107,10 +108,18 @@ function findBackend(args: Arguments): { readonly backend: Backend; readonly pro
 /** Throws a LightconeError if nothing may be run. */
 export async function writeDefinition(args: Arguments, io: Io, copy: MadeCopy | null): Promise<NewDefinition> {
   if (copy?.service) return writeCopiedService(copy, copy.service, io);
-  const [found, isFenced] = [findBackend(args), !args.has('no-fence')];
+  const isFenced = !args.has('no-fence');
+  const offer = copy === null && isFenced ? offerRunningServer() : undefined;
+  if (offer !== undefined)
+    io.out(`${offer}\nTo take that way, press Ctrl-C. Meanwhile, Lightcone tries to start the project from its files.`);
+  const found = findBackend(args);
   const { backend, project } = copy === null ? found : { backend: onCopy(found.backend, copy), project: null };
+  if (backend.missingBuild !== undefined)
+    throw usageError(
+      `the project is not built: run \`${backend.missingBuild}\`${inFolderOf(backend)}, and then \`${PROGRAM} record\` again`,
+    );
   refuseEmbeddedDatabase(backend, isFenced);
-  const redact = createRedactor(secretFilesOf(backend));
+  const redact = createRedactor(secretFilesOf(backend), new PublicNames());
   for (const line of describeUnreadable(backend.folders)) io.out(line);
   const untried = withCopy(backendFieldsOf(firstBackendDraft(backend)), copy);
   const obstacle = obstacleOf(backend, untried, isFenced);
@@ -143,7 +152,7 @@ export async function writeDefinition(args: Arguments, io: Io, copy: MadeCopy | 
           ? []
           : ['The database has no tables. Name your migrations in `setup`, or go through the installer while you record.']),
         ...(copy === null && (failure !== null || !hasTables)
-          ? [`If your application already runs, delete ${DEFINITION}, and use \`${PROGRAM} record --from PORT\`.`]
+          ? [offer ?? `A shorter way is to start your application as usual, and to run \`${PROGRAM} record --from PORT\`.`]
           : []),
         '',
       ].join('\n'),

@@ -44,6 +44,7 @@ import { type NewDefinition, writeDefinition } from './new-definition.ts';
 import { digestOfCommand, recordAtProxy } from './record-at-proxy.ts';
 import { recordAsJson } from './record-json.ts';
 import { recordTestsOrClient } from './record-tests.ts';
+import { isDefinitionUnused, moveDefinitionAway, offerRunningServer } from './unused-definition.ts';
 
 const BACKUP_FOLDER = '.lightcone/recordings';
 
@@ -128,7 +129,8 @@ async function record(job: RecordJob, written: NewDefinition | null): Promise<nu
 
 async function defineAndRecord(args: Arguments, io: Io, onSaved?: RecordJob['onSaved']): Promise<number> {
   const [file = DEFINITION] = args.positionals;
-  const isMissing = resolve(file) === resolve(DEFINITION) && !existsSync(file);
+  const isDefault = resolve(file) === resolve(DEFINITION);
+  const isMissing = isDefault && !existsSync(file);
   for (const option of ['run', 'command', 'migrate']) {
     if (args.text(option)?.trim() === '') throw usageError(`--${option} is empty: give a command in single quotes`, { option });
     if (option !== 'run' && args.has(option) && !isMissing && !args.has('from'))
@@ -145,11 +147,20 @@ async function defineAndRecord(args: Arguments, io: Io, onSaved?: RecordJob['onS
   if (obstacle !== null) throw new LightconeError('LC_ENVIRONMENT', obstacle, { fence: false });
   let redact = redactorFor([dirname(file), '.'].flatMap(envFilesAround), args, io);
   try {
-    const copy = args.has('from') ? await makeCopy(isMissing ? null : file, args, io) : null;
-    const written = isMissing ? await writeDefinition(args, io, copy) : null;
+    const isNew = isMissing || (args.has('from') && isDefault && isDefinitionUnused());
+    const copy = args.has('from') ? await makeCopy(isNew ? null : file, args, io) : null;
+    if (isNew && !isMissing) moveDefinitionAway(io);
+    const written = isNew ? await writeDefinition(args, io, copy) : null;
     const job = { ...(await createJob(file, args, io)), onSaved };
     ({ redact } = job);
-    return await record(job, written ?? (takesStubs(file) ? { failure: null, addHosts: (origins) => addStubs(file, origins) } : null));
+    const exit = await record(
+      job,
+      written ?? (takesStubs(file) ? { failure: null, addHosts: (origins) => addStubs(file, origins) } : null),
+    );
+    // The service may have started without the accounts that the requests need.
+    const offer = isDefault && !job.program.isCopy && !args.has('no-fence') && !existsSync(job.path) ? offerRunningServer() : undefined;
+    if (offer !== undefined) print(job, offer);
+    return exit;
   } catch (error) {
     if (!(error instanceof LightconeError)) io.breathe(() => 'nothing was recorded');
     throw redactError(error, redact);

@@ -8,6 +8,7 @@ export { describeProductionEngine } from './real/production-engine.ts';
 export { realProgramOf, type TranslatedProgram } from './real/real-program.ts';
 export { findOwnSqliteFiles, isSqliteFile } from './real/sqlite-files.ts';
 export { type CopiedService, copyService } from './running/copy-service.ts';
+export { findProjectPorts } from './running/project-servers.ts';
 export { type RunningService, readRunningService } from './running/running-service.ts';
 export type { TypedCommand } from './running/typed-command.ts';
 export { envPathsOf } from './settings/env-choices.ts';
@@ -15,7 +16,7 @@ export { findSourceVariables } from './settings/source-variables.ts';
 export type { Start } from './start-script.ts';
 export { readApiKnowledge } from './trial/api-knowledge.ts';
 export { type BackendDraft, backendFieldsOf, firstBackendDraft } from './trial/backend-draft.ts';
-export { type AttemptListener, findBackendStart, lacksDependencies, withPrintedError } from './trial/backend-repairs.ts';
+export { type AttemptListener, findBackendStart, lacksBuild, lacksDependencies, withPrintedError } from './trial/backend-repairs.ts';
 export { repairDefinition } from './trial/definition-repairs.ts';
 export {
   type BaseDraft,

@@ -17,19 +17,32 @@ export interface SqlStep {
 const NOT_OWN = /^(vendor|venv|site-packages|target|docs?|examples|fixtures|testdata|plugins|extensions[\w-]*)$/;
 const NOT_WANTED = /(^|[^a-z])(sqlite3?|mssql|sqlsrv|oracle|tests?|bench\w*|drop|clean|down|uninstall)([^a-z]|$)/i;
 const CHANGES_SCHEMA = /upgrad|updat|patch|archive|migrat/i;
+/** The commands of psql that run another file. */
+const INCLUDE = /^[ \t]*\\(?:ir?|include(?:_relative)?)[ \t]+'?([^\s';]+)/gm;
 const MOST_BYTES = 64 << 20;
 const MOST_SCHEMAS = 3;
 
-function readSqlFile(path: string) {
+/** Returns the text of the file, followed by the text of each file that it includes. `seen` keeps a file from being read twice. */
+function readWithIncludes(path: string, seen = new Set<string>()): string {
+  if (seen.has(path)) return '';
+  seen.add(path);
   const unpack = (bytes: Buffer): Buffer => (path.endsWith('.gz') ? gunzipSync(bytes, { maxOutputLength: MOST_BYTES }) : bytes);
   const text = attempt(() => (statSync(path).size > MOST_BYTES ? '' : unpack(readFileSync(path)).toString('latin1'))) ?? '';
+  const included = [...text.matchAll(INCLUDE)].flatMap(([, name = '']) => [posix.join(posix.dirname(path), name), posix.normalize(name)]);
+  return [text, ...included.map((each) => readWithIncludes(each, seen))].join('\n');
+}
+
+function readSqlFile(path: string) {
+  const parts = new Set<string>();
+  const text = readWithIncludes(path, parts);
+  parts.delete(path);
   const ofSyntax = /AUTO_INCREMENT|\bENGINE ?=/i.test(text)
     ? 'mysql'
     : /\b(bigserial|bytea|jsonb|timestamptz)\b/i.test(text)
       ? 'postgres'
       : undefined;
   const dialect = kindNamedIn(path.replace('pgsql', 'postgres')) ?? ofSyntax;
-  return { path, dialect, size: text.length, tables: text.match(/\bCREATE TABLE/gi)?.length ?? 0, hasRows: /^INSERT /im.test(text) };
+  return { path, parts, dialect, size: text.length, tables: text.match(/\bCREATE TABLE/gi)?.length ?? 0, hasRows: /^INSERT /im.test(text) };
 }
 
 /** Alternatives, the most likely first. */
@@ -37,7 +50,9 @@ export function findSchemaFiles(root: string): readonly SqlStep[] {
   const all = sourceFilesIn(root, /\.sql(\.gz)?$/i, NOT_OWN)
     .map((path) => pathFrom('.', path))
     .filter((path) => !NOT_WANTED.test(path));
-  const files = all.filter((path) => !CHANGES_SCHEMA.test(path)).map(readSqlFile);
+  const read = all.filter((path) => !CHANGES_SCHEMA.test(path)).map(readSqlFile);
+  const parts = new Set(read.flatMap((file) => [...file.parts]));
+  const files = read.filter(({ path }) => !parts.has(path));
   const schemas = files.filter(({ tables }) => tables > 0).toSorted((a, b) => b.tables - a.tables);
   const whole = schemas.filter(({ tables }) => 2 * tables >= (schemas[0]?.tables ?? 0)).slice(0, MOST_SCHEMAS);
   return whole.flatMap(({ path, dialect }) => {

@@ -3,14 +3,18 @@ import type { SourceVariables } from '../settings/source-variables.ts';
 import { filesBelow, textIn } from './stacks/stack.ts';
 
 const SOURCE = /\.(py|rb|php|go|java|kt|exs?|rs|cs)$|^(application.*\.(properties|ya?ml)|database\.yml)$/;
-/** The forms of Python, Ruby, PHP, Go and Java that give no default value. */
+/** The forms of Python, Ruby, PHP, Go, Java and Rust that give no default value. */
 const READ =
-  /(?:environ\[|ENV\[|(?:ENV\.fetch|environ\.get|[gG]etenv|\benv(?:\.\w+)?|\bconfig)\()\s*['"]([A-Z][A-Z0-9_]+)['"]\s*[\])](?!\s*(?:or\b|\|\||\?|\{|do\b|[!=]=))/g;
+  /(?:environ\[|ENV\[|(?:ENV\.fetch|environ\.get|[gG]etenv|\benv(?:\.\w+)?|\bconfig|\b(?:env|dotenvy?)::var)\()\s*['"]([A-Z][A-Z0-9_]+)['"]\s*[\])](?!\s*(?:\.(?:unwrap_or|ok\(|is_|map\(|or)|or\b|\|\||\?|\{|do\b|[!=]=))/g;
 /** As in `getenv('A') ? intval(getenv('A')) : 25`. */
 const CONDITIONAL_READ = /getenv\([^)\n]*\)[^?\n]{0,20}\?.*/g;
 const PLACEHOLDER_OF_SPRING = /\$\{([A-Z][A-Z0-9_]+)\}/g;
 /** A field of pydantic's settings is read from the variable of that name, in any case. */
 const FIELD_OF_PYDANTIC = /^ {4}(\w+): [\w.[\]]+$/gm;
+const CLASS_OF_SETTINGS = /^class \w+\(BaseSettings\):.*(?:\r?\n(?!\S).*)*/gm;
+/** They belong to the machine or its CI, and a made-up value would break the start. */
+const OF_SYSTEM =
+  /^(PATH|HOME|USER|SHELL|PWD|LANG|TERM|TZ|TMPDIR|PYTHONPATH|JAVA_HOME|(HTTPS?|ALL|NO)_PROXY|CI|(CI|CARGO)_\w+|GITHUB_(SHA|REF\w*))$/;
 
 export function findBackendVariables(folder: string): SourceVariables {
   const [withoutDefault, possible] = [new Set<string>(), new Set<string>()];
@@ -23,8 +27,9 @@ export function findBackendVariables(folder: string): SourceVariables {
     if (!/(^|\/)config\/\w+\.php$/i.test(path))
       for (const [, name = ''] of text.replace(CONDITIONAL_READ, '').matchAll(isSpring ? PLACEHOLDER_OF_SPRING : READ))
         withoutDefault.add(name);
-    if (text.includes('(BaseSettings)'))
-      for (const [, name = ''] of text.matchAll(FIELD_OF_PYDANTIC)) withoutDefault.add(name.toUpperCase());
+    for (const [settings] of text.matchAll(CLASS_OF_SETTINGS))
+      for (const [, name = ''] of settings.matchAll(FIELD_OF_PYDANTIC)) withoutDefault.add(name.toUpperCase());
   }
+  for (const names of [withoutDefault, possible]) for (const name of names) if (OF_SYSTEM.test(name)) names.delete(name);
   return { withoutDefault, possible: new Set([...possible, ...withoutDefault]) };
 }

@@ -280,3 +280,72 @@ it("a front end comes after the Dockerfile's server, and the seed of a load test
   const starts = ['node http.js', 'node src/index.js', 'npm run start'].map((command) => ({ command }));
   expect(readNodeBackend(readProject())).toMatchObject({ starts, seeds: [] });
 });
+
+const CARGO = { 'Cargo.toml': '[dependencies]\nsqlx = { version = "0.8", features = ["postgres"] }', 'migrations/1_a.sql': 'SELECT 1' };
+
+it('a Rust service runs from its build, with its subcommand, and migrates by itself', () => {
+  const main = '#[derive(Subcommand)]\nenum Command {\n    Check,\n    Serve,\n}\nfn main() { sqlx::migrate!(); }';
+  const built = { 'target/debug/migration': '', 'target/debug/shop': '', 'target/debug/shop.d': '' };
+  expect(read({ ...CARGO, ...built, 'src/main.rs': main })).toMatchObject({
+    command: 'target/debug/shop serve',
+    migrate: null,
+    databases: ['postgres'],
+  });
+});
+
+it("a Rust service keeps the arguments of its container's command", () => {
+  const files = { 'target/debug/shop': '', Dockerfile: 'CMD ["/usr/local/bin/shop", "--run-migrations"]' };
+  expect(read({ ...CARGO, ...files })).toMatchObject({ command: 'target/debug/shop --run-migrations', migrate: 'migrations' });
+});
+
+const MODULES = { 'pom.xml': 'spring-boot', 'db/pom.xml': 'mysql', 'db/src/main/A.java': '', 'web/pom.xml': '', 'web/src/main/B.java': '' };
+
+it.each([
+  ['cargo build', CARGO],
+  ['mvn package -DskipTests', MODULES],
+])('a project that is not built needs `%s`', (command, files) => {
+  enterProject(null, Object.entries(files));
+  expect(readBackend()?.missingBuild).toBe(command);
+});
+
+it('Spring Boot with several modules runs its largest jar', () => {
+  const jars = { 'db/target/db.jar': 'small', 'web/target/web.jar': 'with its modules' };
+  expect(read({ ...MODULES, ...jars })).toMatchObject({ command: 'SERVER_PORT=$PORT java -jar web/target/web.jar', databases: ['mysql'] });
+});
+
+it('Spring Boot leaves its embedded database by variables, and not by the profile of a deployment', () => {
+  const { env } = read({
+    ...spring('postgresql com.h2database'),
+    'src/main/resources/application.yml': 'url: jdbc:h2:mem:a\ndriver-class-name: org.h2.Driver',
+    'src/main/resources/application-cloud.yml': 'url: jdbc:postgresql://db/a',
+  });
+  expect(env).toMatchObject({ SPRING_DATASOURCE_URL: 'jdbc:postgresql://localhost:5432/app', SPRING_DATASOURCE_DRIVER_CLASS_NAME: '' });
+  expect(env).not.toHaveProperty('SPRING_PROFILES_ACTIVE');
+});
+
+it("only the fields of pydantic's settings are variables, and PATH is never among them", () => {
+  const settings = 'class Settings(BaseSettings):\n    token: str\n\n    path: str\nclass Upload(BaseModel):\n    title: str\n';
+  enterProject(null, Object.entries({ ...DJANGO, 'shop/config.py': settings }));
+  expect([...(readBackend()?.source.withoutDefault ?? [])]).toEqual(['TOKEN']);
+});
+
+it('an application among the scripts of a project comes after its product', () => {
+  const app = 'from fastapi import FastAPI\napp = FastAPI()';
+  const { command } = read({ 'requirements.txt': 'fastapi', 'scripts/server.py': app, 'shop/api/routes.py': app });
+  expect(command).toContain('shop.api.routes:app');
+});
+
+it('an SQL file that includes the others is the schema, also if the includes form a cycle', () => {
+  enterProject(null, [
+    ['Procfile', 'web: sh'],
+    ['tables/all.sql', '\\ir books.sql\n\\i tables/shelves.sql\n\\ir all.sql\n'],
+    ['tables/books.sql', 'CREATE TABLE books ();'],
+    ['tables/shelves.sql', 'CREATE TABLE shelves ();'],
+  ]);
+  expect(readBackend()?.schemas).toMatchObject([{ path: 'tables/all.sql' }]);
+});
+
+it('an existing SQLite file decides for a product with several engines', () => {
+  const files = { 'index.php': "<?php new PDO('pgsql:'); new PDO('mysql:');", 'data/board.sqlite': 'SQLite format 3\0'.padEnd(8192, '\0') };
+  expect(read(files)).toMatchObject({ databases: [], sqlite: { file: 'data/board.sqlite' } });
+});

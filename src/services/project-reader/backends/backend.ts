@@ -2,7 +2,7 @@
 import { posix } from 'node:path';
 import { entriesOf, isFile } from '../../../base/node/optional-files.ts';
 import type { Variables } from '../../definition/index.ts';
-import { type DatabaseName, hasRows } from '../database-kinds.ts';
+import { type DatabaseName, hasRows, takesSql } from '../database-kinds.ts';
 import type { Migrations, SetupStep } from '../migrations.ts';
 import type { Project } from '../project.ts';
 import { findOwnSqliteFiles } from '../real/sqlite-files.ts';
@@ -14,7 +14,13 @@ import { findSourceVariables, type SourceVariables } from '../settings/source-va
 import { findBackendVariables } from './backend-variables.ts';
 import { hasMainDatabase } from './clients.ts';
 import { fixedPortIn, isInstalled } from './command-lines.ts';
-import { type DeclaredCommand, findDeclaredCommands, findDeployedWorkers, findMentionedCommands } from './declared-commands.ts';
+import {
+  type DeclaredCommand,
+  findBuildCommand,
+  findDeclaredCommands,
+  findDeployedWorkers,
+  findMentionedCommands,
+} from './declared-commands.ts';
 import { readGo } from './stacks/go.ts';
 import { readLaravel } from './stacks/laravel.ts';
 import { readNode } from './stacks/node.ts';
@@ -22,6 +28,7 @@ import { readOther } from './stacks/other.ts';
 import { readPhp } from './stacks/php.ts';
 import { readPython } from './stacks/python.ts';
 import { readRails } from './stacks/rails.ts';
+import { readRust } from './stacks/rust.ts';
 import { readSpring } from './stacks/spring.ts';
 import { type EmbeddedDatabase, filesBelow, has, type Stack, type StackReader, stepsIn, textIn } from './stacks/stack.ts';
 
@@ -42,6 +49,8 @@ export interface BackendStart extends Pick<DeclaredCommand, 'hasWorkers'> {
 }
 
 export interface Backend extends Migrations, Pick<Stack, 'name' | 'install' | 'missingBuild'> {
+  /** The command that builds the project or its front end, if its files have one. */
+  readonly build: string | undefined;
   /** Where its commands run. */
   readonly folder: string;
   /** That folder, and the working directory. */
@@ -78,7 +87,7 @@ interface Place {
   readonly compose: Compose | null;
 }
 
-const READERS: readonly StackReader[] = [readRails, readLaravel, readSpring, readGo, readPython];
+const READERS: readonly StackReader[] = [readRails, readLaravel, readSpring, readGo, readRust, readPython];
 const USUAL_SUBFOLDER = /^(back-?end|server|api|app|src|web|service)$/i;
 const CHOOSES_SQLITE = /^(?!.*TEST).*(URL|URI|DSN|ENGINE|TYPE|DRIVER|DIALECT|CLIENT|ADAPTER)=.*sqlite/;
 const SQLITE_PATH = /['"](?:sqlite:|file:)?[./]*([\w/-]+\.(?:db|sqlite3?))['"?]/;
@@ -108,7 +117,7 @@ function candidateFolders(): readonly string[] {
   const isOwnProject = (name: string): boolean => ['pyproject.toml', 'requirements.txt'].some((file) => has(name, file));
   // The Python reader would find the application of such a subfolder from here too, and start it in the wrong folder.
   const first = has('.', 'manage.py') ? [] : [...withManage, ...usual.filter(isOwnProject)];
-  const hasOtherStack = ['artisan', 'config/application.rb', 'go.mod', 'pom.xml'].some((file) => has('.', file));
+  const hasOtherStack = ['artisan', 'config/application.rb', 'go.mod', 'pom.xml', 'Cargo.toml'].some((file) => has('.', file));
   return [...new Set([...(hasOtherStack ? [] : first), '.', ...usual])];
 }
 
@@ -177,7 +186,9 @@ function embeddedOf({ variables }: Place, { embedded, env = {} }: Stack): Embedd
 
 function sqliteOf({ folder, folders, variables }: Place, { embedded, databases, defaultsToSqlite }: Stack): Backend['sqlite'] {
   const ownFiles = findOwnSqliteFiles(folders, variables);
-  const isDefault = (defaultsToSqlite || /^(sqlite|file:)/.test(variables.DATABASE_URL ?? '')) && !namesServer(variables);
+  // A product with several engines and no setting for a server has made that file itself.
+  const hasChoice = databases.filter(takesSql).length > 1;
+  const isDefault = (defaultsToSqlite || hasChoice || /^(sqlite|file:)/.test(variables.DATABASE_URL ?? '')) && !namesServer(variables);
   const isChosen =
     (embedded?.name === 'SQLite' && (embedded.isCertain || !hasMainDatabase(databases))) || (isDefault && ownFiles.length > 0);
   const sources = isChosen ? filesBelow(folder, /\.(py|rb|php|go|[cm]?[jt]s)$/).map((path) => textIn(folder, path)) : [];
@@ -215,6 +226,7 @@ function combine(place: Place, stack: Stack, given: GivenCommands, source: Sourc
   return {
     name: stack.name,
     install: stack.install,
+    build: findBuildCommand(folder),
     missingBuild: given.command === undefined ? stack.missingBuild : undefined,
     folder,
     folders,

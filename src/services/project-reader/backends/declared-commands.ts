@@ -4,8 +4,9 @@ import { parseJson } from '../../../base/core/index.ts';
 import { filesIn, textOfFile } from '../files.ts';
 import { isWorkerScript } from '../services.ts';
 import type { BuiltService, Compose, ComposeCommand } from '../settings/compose/compose.ts';
+import { readPackage } from '../workspaces.ts';
 import { type CommandLine, isInstalled, readCommandLine } from './command-lines.ts';
-import { filesBelow, quoteWord, type Stack, textIn, withoutComments } from './stacks/stack.ts';
+import { filesBelow, has, quoteWord, type Stack, textIn, withoutComments } from './stacks/stack.ts';
 
 export interface DeclaredCommand extends CommandLine {
   readonly role: 'web' | 'worker' | 'release';
@@ -92,6 +93,13 @@ export function findDeployedWorkers(folder: string, { programOf, adapt = (comman
     .flatMap(({ main, isKnownServer }) => (main === null || isKnownServer || !isInstalled(folder, adapt(main)) ? [] : adapt(main)));
 }
 
+/** Looks at the scripts of the folder and of its front end, and then at the Makefile. */
+export function findBuildCommand(folder: string): string | undefined {
+  const home = ['.', 'frontend', 'web', 'ui', 'client'].find((each) => readPackage(posix.join(folder, each)).scripts?.build !== undefined);
+  if (home !== undefined) return home === '.' ? 'npm run build' : `npm run build --prefix ${home}`;
+  return /^build:/m.test(textIn(folder, 'Makefile')) ? 'make build' : undefined;
+}
+
 /** The lines of the README and the Makefile that seem to start a server or to migrate, with a program that is installed. */
 export function findMentionedCommands(folder: string, adapt: (command: string) => string): readonly DeclaredCommand[] {
   return filesIn(folder)
@@ -100,6 +108,7 @@ export function findMentionedCommands(folder: string, adapt: (command: string) =
       [...textIn(folder, source).matchAll(MENTION)]
         .map(([, line = '']) => ({ ...readCommandLine(folder, line), role: 'web' as const, source }))
         .filter(({ main }) => main !== null && !NO_MENTION.test(main) && isInstalled(folder, adapt(main)))
+        .filter(({ main }) => [/-jar (\S+)/.exec(main ?? '')?.[1] ?? []].flat().every((jar) => has(folder, jar)))
         .map((line) => (line.isKnownServer || SERVES.test(line.main ?? '') ? line : { ...line, main: null })),
     );
 }

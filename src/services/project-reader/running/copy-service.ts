@@ -94,6 +94,9 @@ class ServiceCopier {
       onServer: (kind, place) => this.#note(`${kind} at ${describePlace(place)}`, () => draft.addPlace(kind, place)),
       onSource: (source) => this.#noteSource(source),
     });
+    // The service is connected to these servers, so no start has to be spent on finding them.
+    for (const { kind, place } of named.sources)
+      if ('port' in place && service.peerPorts.includes(place.port) && !this.#givenKinds.includes(kind)) draft.addPlace(kind, place);
     for (const kind of service.peerPorts.flatMap((port) => kindAtPort(port) ?? [])) draft.changeServer(kind, {});
     // A service may not connect to a store that starts empty, such as Redis, until a user logs in.
     for (const kind of databaseNames.filter((each) => STORES[each].loadCopier === undefined))
@@ -166,7 +169,11 @@ class ServiceCopier {
 
   /** Resolves with null if the start has shown something new. */
   async #start(command: TypedCommand, nodes: number): Promise<CopiedService | null> {
-    const { onStep, onLine, databaseUrls } = this.#options;
+    const { onLine, databaseUrls } = this.#options;
+    const purpose = this.#hasDatabase
+      ? `trying the copy with ${nodes === 1 ? 'one instance' : 'two instances'}`
+      : 'looking for its databases';
+    const onStep = (text: string): void => this.#options.onStep(`${purpose}: ${text}`);
     [this.#stop, this.#hasLoggedIn] = [new AbortController(), false];
     const [fields, signal] = [this.#fieldsOf(command, nodes), AbortSignal.any([this.#options.signal, this.#stop.signal])];
     const urls = databaseUrls.filter((url) => this.#draft.kinds.some((kind) => kind === kindNamedIn(url.split(':', 1).join())));

@@ -32,7 +32,7 @@ export interface RunningService extends Omit<TypedCommand, 'command'>, FoundWork
   whyNotLocal(place: ServerPlace): string | null;
 }
 
-const DATABASE_SERVER = /^(postgres|postmaster|mysqld|mariadbd|mongo[ds]|redis|valkey)/;
+export const DATABASE_SERVER = /^(postgres|postmaster|mysqld|mariadbd|mongo[ds]|redis|valkey)/;
 const CONTAINER_PORT = /docker|podman|rootless|pasta|passt|slirp|conmon|gvproxy|vpnkit/;
 /** `go run` builds into a temporary folder. */
 const PASSING_PROGRAM = /\/go-build/;

@@ -39,10 +39,15 @@ type BackendCase = Case<BackendDraft> & { readonly project: Backend; readonly ex
 
 /** Each start takes real time. */
 const MOST_ATTEMPTS = 20;
+const MOST_SAME_ERRORS = 3;
 /** What shells, Python, Node.js, Bundler, Composer, Go, Maven and Gradle say if something is not installed. */
 const NOT_INSTALLED =
   /: (command )?not found|No module named|Couldn't import Django|Cannot find (module|package)|GemNotFound|Could not find .* in (locally installed gems|any of the sources)|cannot load such file|vendor\/autoload\.php|GOPROXY=off|missing go\.sum entry|offline mode|UnknownHostException|(wget|curl): Failed to fetch/;
+/** What Node.js, Java, `go:embed` and the asset helpers of frameworks say if the output of a build is missing. */
+const NOT_BUILT =
+  /(Cannot find module|ENOENT|No such file or directory)(?!.*node_modules).*[/'"](dist|build|out|\.output)[/'"]|Unable to access jarfile|pattern \S+: (no matching files|cannot embed)|Vite manifest not found/;
 
+export const lacksBuild = ({ message }: Failure): boolean => NOT_BUILT.test(message);
 export const lacksDependencies = ({ message }: Failure): boolean => NOT_INSTALLED.test(message);
 
 /** The message of a real process's failure ends with its last lines, each indented. */
@@ -117,10 +122,12 @@ function repairsOf(failed: BackendCase): readonly Repair<BackendDraft>[] {
   if ('path' in (stepsOf(draft)[failure.step ?? -1] ?? {}))
     return project.isFixed ? [] : [...changeSetup(failed), ...leaveOutSqlFile(failed)];
   const answers = [useOneInstance, setNamedVariables, useAnotherDatabase, changeSetup, leaveOutWorker, replaceQuotedValues, useAnySchema];
-  // Each guess at a step repeats the migrations before it.
+  // A guess at a step repeats the migrations before it, so variables are guessed only if the error hints at a key.
   const mayLackKey = failure.step === undefined || /key|token|secret|credential/i.test(failure.printed ?? '');
-  const blankOrStep = mayLackKey ? [fillBlankVariables, leaveOutStep] : [leaveOutStep, fillBlankVariables];
-  const guesses = [useAnotherStart, ...blankOrStep, useOwnSettings, replaceSuspectValues, useAnotherEnvFile];
+  const blankOrStep = mayLackKey ? [fillBlankVariables, leaveOutStep] : [leaveOutStep];
+  // A repeated error ends the search, so the other commands must not use up all guesses.
+  const useNextStart = (each: BackendCase): readonly Repair<BackendDraft>[] => useAnotherStart(each).slice(0, 1);
+  const guesses = [useNextStart, ...blankOrStep, useAnotherStart, useOwnSettings, replaceSuspectValues, useAnotherEnvFile];
   const repairs = lacksDependencies(failure) ? [changeSetup, useAnotherStart, leaveOutWorker, leaveOutStep] : [...answers, ...guesses];
   return repairs.flatMap((repair) => repair(failed)).filter((repair) => !project.isFixed || repair.draft.schema === draft.schema);
 }
@@ -162,7 +169,12 @@ export interface AttemptListener {
   onResult(exploration: Exploration): void;
   /** Gets each draft that has got further than all before it. */
   onBest(draft: BackendDraft): void;
+  /** The search ends, because `count` attempts have failed with the same error. */
+  onRepeatedError(count: number): void;
 }
+
+/** Leaves out the numbers, because logs hold times and process ids. */
+const errorOf = (failure: Failure): string => `${failure.step} ${firstLine(withPrintedError(failure)).replace(/\d+/g, '0')}`;
 
 /** Returns the attempt that got furthest. */
 export async function findBackendStart(
@@ -177,13 +189,20 @@ export async function findBackendStart(
     project: { ...backend, schemas: draft.sqlite ? sqliteSchemasOf(backend, draft.sqlite.file) : schemasFor(backend, draft.databases) },
     source: backend.source,
   });
+  const errors: string[] = [];
   const best = await searchStart(first, {
     mostAttempts: MOST_ATTEMPTS,
+    givesUpOn(failure) {
+      const isRepeated = errors.filter((error) => error === errorOf(failure)).length >= MOST_SAME_ERRORS;
+      if (isRepeated) listener?.onRepeatedError(MOST_SAME_ERRORS);
+      return isRepeated;
+    },
     fieldsOf: backendFieldsOf,
     async tryDraft(draft) {
       listener?.onAttempt(draft);
       const exploration = await tryDraft(draft);
       listener?.onResult(exploration);
+      if (exploration.failure !== null) errors.push(errorOf(exploration.failure));
       return exploration;
     },
     onBest: listener?.onBest,

@@ -22,6 +22,8 @@ export interface StartSearch {
 /** How the drafts of one runner are tried and changed. */
 interface Strategy<D extends BaseDraft> {
   readonly mostAttempts: number;
+  /** Is asked before each further repair of a failure. */
+  givesUpOn?(failure: Failure): boolean;
   fieldsOf(draft: D): Fields;
   tryDraft(draft: D): Promise<Exploration>;
   /** The change that the error itself names, or that was observed. */
@@ -91,6 +93,7 @@ export async function searchStart<D extends BaseDraft>(first: D, strategy: Strat
       }
     } else if (!OF_THIS_MACHINE.test(failure.code)) {
       for (const repair of strategy.repairsOf(draft, failure, before)) {
+        if (strategy.givesUpOn?.(failure)) break;
         const attempt = await tryNew(repair.draft);
         if (attempt !== null && isProgress(before, attempt.exploration, repair)) return attempt;
       }

@@ -64,7 +64,7 @@ export async function findRecordableStart(
   if (fields === null || exploration.failure?.step !== undefined) return found;
   const command = `node ${project?.service?.entry}`;
   if (command === draft.start.command && draft.workers.length === 0 && exploration.failure === null) return { ...found, fields };
-  listener?.onAttempt({ ...draft, start: { command, source: 'package.json', port: undefined } });
+  listener?.onAttempt({ ...draft, start: { command, source: 'package.json, in the form that `simulate` can run too', port: undefined } });
   const other = await tryStart(fields, runner);
   listener?.onResult(other);
   return other.failure === null && !isImprovement(other, exploration) ? { draft, fields, exploration: other } : found;

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { describeOutput } from './output.ts';
+import { describeOutput, errorIn } from './output.ts';
 import { describeCallsToSqs, describeRefusal, findRefusals } from './refused-connections.ts';
 
 it.each(['[api] ', 'web.1  | ', '@shop/api:start: ', '2026-01-02 10:00:00 [1] ', '>> '])(
@@ -25,4 +25,11 @@ it('a service that uses Kafka, NATS or SQS is told that they are not supported',
   const expected = ['Kafka', 'NATS', 'SQS', 'SQS'].map((name) => new RegExp(`${name} at .*: Kafka, NATS and SQS are not supported`));
   expect(lines).toEqual(expected.map((pattern) => expect.stringMatching(pattern)));
   expect(describeCallsToSqs(['https://s3.amazonaws.com'])).toEqual([]);
+});
+
+it("a JVM's failure shows its root cause, and no frames", () => {
+  const frames = Array.from({ length: 20 }, (_, i) => `\tat com.shop.Till.run(Till.java:${i})`);
+  const lines = ['org.spring.BeanException: no bean', ...frames, 'Caused by: java.net.URISyntaxException: bad', ...frames, '\t... 3 more'];
+  expect(errorIn(lines)).toBe('Caused by: java.net.URISyntaxException: bad');
+  expect(describeOutput(lines)).not.toContain('Till.java');
 });

@@ -7,9 +7,10 @@ const READ_BYTES = 65_536;
 const MOST_KEPT_BYTES = 2 ** 20;
 const SHOWN_LINES = 15;
 const LONGEST_LINE = 300;
-/** How Node.js, Python, Java, Go, PHP and Ruby name the error that ends a process. */
+/** How Node.js, Python, Java, Go, PHP and Ruby name the error that ends a process. Java prints the root cause last. */
 const ERROR_LINE =
-  /^(?:[\w.]*(?:Error|Exception)\b|error: |Exception in thread|panic:|(?:PHP )?Fatal error)|\(\w+(?:::\w+)*(?:Error|Exception)\)$/;
+  /^(?:(?:Caused by: )?[\w.$]*(?:Error|Exception)\b|error: |Exception in thread|panic:|(?:PHP )?Fatal error)|\(\w+(?:::\w+)*(?:Error|Exception)\)$/;
+const JAVA_FRAME = /^\t(at |\.\.\. \d+ )/;
 /** What process managers and loggers put before a line: `[api] `, `web.1 | `, `api:start: `, or a time. */
 const PREFIX = /^(?:\s*(?:\[[^\]]*\]:?|[\w.-]+ +\||[\w@/-]+[: ](?:start|dev)[\w:-]*:|\d[\d:./TZ+,-]{7,}) )+\s*/;
 /** Any other line that reports an error, but no frame of a stack, and not the summary of a package manager. */
@@ -90,7 +91,8 @@ export function explainLayerError(lines: readonly string[]): string | undefined 
 /** The end of a message about a failure. A long stack trace would push its error out. */
 export function describeOutput(lines: readonly string[]): string {
   if (lines.length === 0) return '\nIt printed nothing.';
-  const last = lines.slice(-SHOWN_LINES).map((line) => oneLine(line, LONGEST_LINE));
+  const withoutFrames = lines.filter((line) => !JAVA_FRAME.test(line));
+  const last = withoutFrames.slice(-SHOWN_LINES).map((line) => oneLine(line, LONGEST_LINE));
   const error = complaintIn(lines);
   const explanation = explainLayerError(lines);
   const advice = explanation === undefined ? '' : `\n${explanation}.`;

@@ -40,8 +40,8 @@ export function readGo(folder: string): Stack | null {
     migratesAtStart: sources.some(({ path, text }) => MIGRATES.test(text) && !/^(cmd|tools|scripts)\/(migrat|seed)/.test(path)),
     databases,
     embedded: /sqlite/.test(required) ? { name: 'SQLite', isCertain: !hasMainDatabase(databases) } : undefined,
-    // A module that was not downloaded then fails at once.
-    env: { GOPROXY: 'off' },
+    // A module that was not downloaded then fails at once. lib/pq demands TLS by default, which the temporary server does not offer.
+    env: { GOPROXY: 'off', ...(required.includes('lib/pq') && { PGSSLMODE: 'disable' }) },
     install: 'go mod download',
     // A container runs the built program, whose arguments suit the package too.
     programOf: (name) => run(packages.find((path) => posix.basename(path) === name) ?? (packages[0] as string)),
