@@ -77,7 +77,7 @@ function fixedFigure(rows: readonly Row[]): Figure {
   const failures = `${failing.length} failed${failing.length === 0 ? '' : ` (${namesOf(failing)})`}`;
   const open = `${rows.length - passing.length - failing.length} are unknown or did not run all seeds`;
   return {
-    metric: `fixed versions that pass ${SEEDS.fixed} seeds`,
+    metric: `fixed versions whose search ran all ${SEEDS.fixed} seeds and passed (the others are mostly incomplete; the record names each false alarm)`,
     value: passing.length,
     unit: 'versions',
     bar: `= ${rows.length}`,

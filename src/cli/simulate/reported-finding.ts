@@ -34,7 +34,7 @@ function locateSteps(steps: readonly ExplainedStep[]): readonly LocatedStep[] {
     .flatMap(({ text, code }) => code.map((source) => ({ text, source })));
 }
 
-/** Packing is costly, and most hand-overs change only one finding. */
+/** Caches each finding's packed run between report updates. */
 const packedRuns = new WeakMap<Finding, string>();
 
 export function reportedFinding(invocation: Invocation, explained: ExplainedFinding, rerun: string): ReportedFinding {

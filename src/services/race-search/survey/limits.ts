@@ -18,7 +18,7 @@ import { actionsOf, type Profile, type Survey } from './survey.ts';
 const SLOW_SETTLE_MS = 500;
 const SLOW_STEP_COUNT = 16;
 const MOST_REPEATED_BYTES = 4_000_000;
-/** The real calls towards a limit. `most` is for calls that each delete or mark another row, which made rows cannot stand for. */
+/** The real calls towards a limit. `most` is for calls that each delete or mark another row, which synthetic rows cannot stand for. */
 const REPETITIONS = { most: 102, usual: 26, fewer: 12, few: 6, least: 2 };
 
 /** `moving` are the reads whose answers move with each call. Without any, only a limit in memory can be met. */

@@ -4,7 +4,7 @@ import { expect, it } from 'vitest';
 import { decodeArchive, encodeArchiveBlock, encodeArchiveHead } from '../../stores/testing.ts';
 import { sourceOfUrl } from './url-source.ts';
 
-it('an archive gives back its documents, and no part of it passes for the whole', () => {
+it('decodeArchive round-trips documents and rejects truncated input', () => {
   const documents = fc.array(fc.string().map((text) => Buffer.from(BSON.serialize({ text }))));
   const property = fc.property(fc.array(documents, { minLength: 1 }), fc.nat(), (lists, cut) => {
     const collections = lists.map((list, i) => ({ db: 'shop', collection: `c${i}`, metadata: '{}', documents: list }));

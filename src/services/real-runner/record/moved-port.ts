@@ -24,7 +24,7 @@ export function createPortSwap(from: number, to: number): Swap {
   return (text) => text.replace(pattern, (_, before: string) => before + to);
 }
 
-/** Holds back the end of a piece if an address may continue in the next. An event of a stream ends with a line break, so it passes at once. */
+/** Buffers a chunk's tail, because a URL may span chunks. A server-sent event ends with a line break, so it is never buffered. */
 export async function* swapInStream(pieces: AsyncIterable<Buffer>, swap: Swap): AsyncGenerator<Buffer> {
   let held = '';
   for await (const piece of pieces) {

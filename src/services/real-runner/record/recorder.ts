@@ -187,7 +187,7 @@ export class Recorder {
     const write = this.#latestWrite;
     const isRecent = write !== null && Date.now() - write.startedMs < LATE_MS.longest;
     if (hasTooManyChanges && [...this.#waiting].every(({ reads }) => reads)) {
-      // The work may as well be periodic, so no recorded request is removed for it.
+      // A timer may have caused these changes, so the recorded request is kept.
       const work = write === null ? 'background work' : `background work after ${describeRequest(write.request)}`;
       this.#leaveOut(`${work}, which ${TOO_MANY_CHANGES}`, 'let it change less, or name the request that starts it in `recording.skip`');
     } else if (isRecent && write.effects?.length === 0 && effects.length > 0 && this.#waiting.size === 0) {

@@ -190,7 +190,7 @@ export class RealStage implements Stage {
       limitMs !== undefined && this.control.heldCount === 0 && [...this.#callers.values()].every(({ isAtRest }) => isAtRest);
     if (!(await waiting.until(() => condition() || mayBeStarved(), limitMs, skipsAtOnce))) return false;
     const endMs = this.nowMs + longestHoldMs;
-    // Only short waits see the pauses of a request that keeps asking for the result of its job.
+    // Check every 2 ms, because a request that polls for its job's result is idle only briefly.
     for (let idleMs = 0; idleMs < 2 * slackMs; idleMs += 2) {
       if (await waiting.until(() => condition() || this.nowMs > endMs, 2)) break;
       const waitsForLock = limitMs !== undefined && tap.awaitingLinks.length > 0;
