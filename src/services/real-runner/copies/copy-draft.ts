@@ -134,11 +134,8 @@ export class CopyDraft {
     const links = extensions
       .filter((each) => /_fdw$|^dblink$/.test(each))
       .map((each) => `The copy cannot reach other databases through ${each}.`);
-    return [
-      `Copied the database ${name} of ${describePlace(place)} (${kind}, ${(size / MEGABYTE).toFixed(1)} MB${isolation}).`,
-      ...notes,
-      ...links,
-    ];
+    const amount = size < MEGABYTE ? `${Math.ceil(size / 1000)} kB` : `${(size / MEGABYTE).toFixed(1)} MB`;
+    return [`Copied the database ${name} of ${describePlace(place)} (${kind}, ${amount}${isolation}).`, ...notes, ...links];
   }
 
   keep(): void {

@@ -5,6 +5,8 @@ import { type Authority, TRUST_STORE_PASSWORD } from '../network/certificates.ts
 import type { Endpoint, Variables } from '../program.ts';
 
 const CERTIFICATE_VARIABLES = ['SSL_CERT_FILE', 'NODE_EXTRA_CA_CERTS', 'REQUESTS_CA_BUNDLE', 'CURL_CA_BUNDLE', 'AWS_CA_BUNDLE'];
+/** A JVM lives here too briefly for its optimizing compiler to pay off. */
+const QUICK_JAVA_START = '-XX:TieredStopAtLevel=1';
 
 export interface TrustFiles {
   readonly certificate: string;
@@ -41,6 +43,7 @@ export function withOutsideCalls(env: Variables, { certificate, javaStore }: Tru
       https_proxy: proxyUrl,
       NODE_USE_ENV_PROXY: '1',
     }),
-    JAVA_TOOL_OPTIONS: [env.JAVA_TOOL_OPTIONS ?? [], javaOptions].flat().join(' '),
+    // The service's own options come later, and so win.
+    JAVA_TOOL_OPTIONS: [QUICK_JAVA_START, env.JAVA_TOOL_OPTIONS ?? [], javaOptions].flat().join(' '),
   };
 }
