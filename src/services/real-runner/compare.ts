@@ -9,11 +9,9 @@ import { compareInSessions } from './parallel/compare-in-sessions.ts';
 import type { RealFinding, RealResult, SearchOptions, TimelineStep } from './results.ts';
 import { RealRunner } from './run/runner.ts';
 import type { Session } from './run/session.ts';
+import { describeSlowStarts, mustConfirmNow } from './slow-starts.ts';
 import { explainMissingLines } from './sources/missing-lines.ts';
 import { withWebhooks } from './webhooks.ts';
-
-/** The time reserved to confirm one finding after a restart, and once more for experiments that are still running. */
-const CONFIRMATION_MS = 3000;
 
 export interface ComparedRunner extends ObservedRunner {
   onOutcome(experiment: Experiment, outcome: Outcome): void;
@@ -92,6 +90,7 @@ export async function compare(
         ...result.notes,
         ...notes,
         ...limits.notes,
+        ...(result.left.length > 0 ? describeSlowStarts(session.starts, Date.now() - session.startMs) : []),
         ...(lacksLines ? [explainMissingLines(deployment.instances, program.services)] : []),
       ],
       findings: result.findings.map(withRun),
@@ -110,7 +109,7 @@ export async function compare(
     get quick() {
       return options.quick && (program.databases.length > 0 || deployment.sqlite.isCompared);
     },
-    isTimeShort: (count) => (options.timeLeftMs?.() ?? Number.POSITIVE_INFINITY) < 2 * session.launchMs + (count + 1) * CONFIRMATION_MS,
+    isTimeShort: (count) => mustConfirmNow(options.timeLeftMs?.() ?? Number.POSITIVE_INFINITY, session.launchMs, count),
     onFinding: (finding) => options.onFinding?.(withRun(finding), resultNow()),
   });
   const goesOn = (): boolean =>

@@ -22,8 +22,9 @@ it.each([
   ['GET ann@example.com', 'GET ?'],
   ['DELETE /v1/users/ann?token=YW5u==&amount=70', 'DELETE /v1/users/??token=?==&amount=70'],
   ['EXEC (HSET ann pay 5200; INCR visits)', 'EXEC (HSET ? ? ?; INCR ?)'],
+  ['POST /version/v1/paidOrder/annPaid', 'POST /version/v1/paidOrder/?'],
   ['COMMIT', 'COMMIT'],
-])('%s is shown as %s', (statement, shown) => expect(hideValuesOfStatement(statement, new Set(['70', 'paid']))).toBe(shown));
+])('%s is shown as %s', (statement, shown) => expect(hideValuesOfStatement(statement, new Set(['70', 'paid', 'order']))).toBe(shown));
 
 it('no part of a parameter remains, whatever quotes it has and wherever the statement is cut', () => {
   const values = fc.string({ unit: fc.constantFrom('zz', "'", '"', ', ', ' ', ')', '\\', '...', ' WHERE '), minLength: 1, maxLength: 30 });

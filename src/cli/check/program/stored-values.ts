@@ -40,7 +40,11 @@ export function hideValuesOfStatement(statement: string, shown: ReadonlySet<stri
   const hide = (token: string): string => (CONSTANT.test(token) || shown.has(token.replace(/^["']|["']$/g, '')) ? token : '?');
   if (SQL_VERB.test(statement)) return statement.replace(SQL_TOKEN, (token) => (token.startsWith('"') ? token : hide(token)));
   const [head = ''] = COMMAND_HEAD.exec(statement) ?? [];
-  return head + statement.slice(head.length).replace(COMMAND_TOKEN, (token, name?: string) => name ?? hide(token));
+  const isRouteWord = (token: string): boolean =>
+    token.split(/-|(?=[A-Z])/).every((word) => /^v\d$/.test(word) || shown.has(word.toLowerCase()));
+  return (
+    head + statement.slice(head.length).replace(COMMAND_TOKEN, (token, name?: string) => name ?? (isRouteWord(token) ? token : hide(token)))
+  );
 }
 
 /** Splits operation names into lowercase words. Routes keep these words, because the report already shows the names. */

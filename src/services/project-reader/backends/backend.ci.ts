@@ -1,5 +1,6 @@
 /** It changes the working directory, and so it needs its own process. */
 import assert from 'node:assert/strict';
+import { utimesSync } from 'node:fs';
 import { afterEach, expect, it } from 'vitest';
 import { readProject } from '../project.ts';
 import { enterProject, leaveProject } from '../testing.ts';
@@ -279,6 +280,21 @@ it("a front end comes after the Dockerfile's server, and the seed of a load test
   enterProject({ scripts }, ['src/index.js', 'http.js', ['Dockerfile', 'CMD node http.js']]);
   const starts = ['node http.js', 'node src/index.js', 'npm run start'].map((command) => ({ command }));
   expect(readNodeBackend(readProject())).toMatchObject({ starts, seeds: [] });
+});
+
+it('a Go service runs from its build only while no source file is newer', () => {
+  const program = '\x7fELF path\texample.com/shop/cmd/api\nmod';
+  enterProject(null, [
+    ['go.mod', 'module example.com/shop'],
+    ['cmd/api/main.go', 'package main\nfunc main() {}'],
+    ['bin/shop', program],
+  ]);
+  const commandAfterChangeAt = (seconds: number): string | undefined => {
+    utimesSync('bin/shop', 2000, 2000);
+    utimesSync('cmd/api/main.go', seconds, seconds);
+    return readBackend()?.starts[0]?.command;
+  };
+  expect([1000, 3000].map(commandAfterChangeAt)).toEqual(['bin/shop', 'go run ./cmd/api']);
 });
 
 const CARGO = { 'Cargo.toml': '[dependencies]\nsqlx = { version = "0.8", features = ["postgres"] }', 'migrations/1_a.sql': 'SELECT 1' };

@@ -6,6 +6,7 @@
  * 3. A start that shows nothing new is the result. If that start fails, the next command is tried.
  * 4. Each worker is added in the same way. A worker that does not start is left out.
  */
+import { setTimeout as sleep } from 'node:timers/promises';
 import { pathToFileURL } from 'node:url';
 import { LightconeError } from '../../../base/core/index.ts';
 import { variablesOfCopy } from '../../definition/index.ts';
@@ -51,6 +52,10 @@ export interface CopiedService {
 const MOST_STARTS = 24;
 /** Services often connect to all their servers at once. */
 const GATHERING_MS = 300;
+/** The original may keep a lease in its database, which then comes along with the copy. */
+const HELD_LEASE = /(already|another).*\b(instance|process)\b|\b(lock|lease)\b.*\b(held|acquire)|acquire.*\b(lock|lease)\b/i;
+const LEASE_WAIT_MS = 30_000;
+const MOST_LEASE_WAITS = 2;
 const CATALOG = /^(template[01]|mysql|sys|information_schema|performance_schema)$/;
 /** Clients log in there to ask for their own database, but some keep their tables there. */
 const FOR_ADMINISTRATION = /^(postgres|admin)$/;
@@ -196,9 +201,16 @@ class ServiceCopier {
 
   async #tryCommand(command: TypedCommand, mostNodes = 2): Promise<CopiedService> {
     this.#draft.change({ variables: Object.assign({}, command.variables, ...this.#workers.map(({ variables }) => variables)) });
-    for (let starts = 0, nodes = mostNodes; starts < MOST_STARTS; starts++) {
+    for (let starts = 0, waits = 0, nodes = mostNodes; starts < MOST_STARTS; starts++) {
       const result = await this.#start(command, this.#hasDatabase ? nodes : 1);
       if (result === null) continue;
+      const mayWait = waits < MOST_LEASE_WAITS && this.#hasDatabase && result.failure?.node === 'web-1';
+      if (mayWait && result.failure && HELD_LEASE.test(withPrintedError(result.failure).printed ?? '')) {
+        waits++;
+        this.#options.onStep("waiting until the original's lock in the copied database expires");
+        await sleep(LEASE_WAIT_MS, undefined, { signal: this.#options.signal }).catch(() => this.#options.signal.throwIfAborted());
+        continue;
+      }
       const worker = this.#workers.at(-1);
       if (result.failure?.node === 'web-2') nodes = 1;
       else if (worker !== undefined && result.failure?.node === `${workerNameOf(this.#workers.length - 1)}-2`)

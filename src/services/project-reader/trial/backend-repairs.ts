@@ -116,7 +116,7 @@ function useAnotherEnvFile({ draft, project }: BackendCase): readonly Repair<Bac
   return others.map((choice) => ({ draft: withStart(firstBackendDraft(project, choice), draft.start), keptAfter: 'next-phase' }));
 }
 
-/** Those that answer the error come before the guesses. No variable installs a dependency. */
+/** Those that answer the error come before the guesses. No variable installs a dependency, or builds the project. */
 function repairsOf(failed: BackendCase): readonly Repair<BackendDraft>[] {
   const { draft, failure, project } = failed;
   if ('path' in (stepsOf(draft)[failure.step ?? -1] ?? {}))
@@ -128,7 +128,10 @@ function repairsOf(failed: BackendCase): readonly Repair<BackendDraft>[] {
   // A repeated error ends the search, so the other commands must not use up all guesses.
   const useNextStart = (each: BackendCase): readonly Repair<BackendDraft>[] => useAnotherStart(each).slice(0, 1);
   const guesses = [useNextStart, ...blankOrStep, useAnotherStart, useOwnSettings, replaceSuspectValues, useAnotherEnvFile];
-  const repairs = lacksDependencies(failure) ? [changeSetup, useAnotherStart, leaveOutWorker, leaveOutStep] : [...answers, ...guesses];
+  const repairs =
+    lacksDependencies(failure) || lacksBuild(failure)
+      ? [changeSetup, useAnotherStart, leaveOutWorker, leaveOutStep]
+      : [...answers, ...guesses];
   return repairs.flatMap((repair) => repair(failed)).filter((repair) => !project.isFixed || repair.draft.schema === draft.schema);
 }
 

@@ -61,7 +61,10 @@ function explain(diagnosis: Diagnosis): string {
     'read skew': `${operation} reads ${earlier} before the writes of ${rival}, and ${later} after them.`,
     'stale cache': `${operation} reads ${earlier}, and stores the result in ${later} after ${rival} has changed ${earlier}.`,
     'cache cleared before commit': `${operation} clears ${earlier} before its write is visible, so ${rival} still reads the old value and caches it again.`,
-    'separate writes': `${operation} is only half done when ${rival} runs.`,
+    'separate writes':
+      first?.isInTransaction && first.accesses.some(({ action }) => action === 'delete')
+        ? `${operation} deletes rows of ${earlier}, but its transaction does not cover the rows that ${rival} writes there.`
+        : `${operation} is only half done when ${rival} runs.`,
     'writes out of order': `${operation} comes before ${rival} at ${earlier}, but after it at ${later}.`,
     deadlock: `${operation} and ${rival} each hold a lock for which the other waits.`,
     'locked database': first

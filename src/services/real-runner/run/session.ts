@@ -11,6 +11,7 @@ import { type HttpRequest, type HttpResponse, sendTo } from '../network/http-mes
 import { Outside } from '../network/outside.ts';
 import type { RealProgram } from '../program.ts';
 import type { RunOptions } from '../results.ts';
+import type { Starts } from '../slow-starts.ts';
 import { ExperimentTime } from '../time/experiment-time.ts';
 import { Caller } from './caller.ts';
 import { Deployment } from './deployment.ts';
@@ -69,6 +70,7 @@ export class Session {
   storedCode = new StoredCode();
   /** How long the services have taken to start and to be prepared. */
   launchMs = 0;
+  readonly starts: Starts = { count: 0, totalMs: 0 };
   /** The databases hold the result of a startup experiment, so only `renew` leads to a known state. */
   needsRenewal = false;
   /** Called after each answer to the test. */
@@ -245,7 +247,11 @@ export class Session {
     deployment.tap.resume();
     deployment.tap.isStarting = true;
     const refusals = deployment.countOfTcp('AttemptFails');
-    await deployment.start(instances);
+    const [beginMs, earlierCount] = [Date.now(), deployment.startCount];
+    await deployment.start(instances).finally(() => {
+      this.starts.count += Number(deployment.startCount > earlierCount);
+      this.starts.totalMs += Date.now() - beginMs;
+    });
     await waiting.rest();
     // A service that has polled a port of its own, such as that of its proxy, is ready only after its next attempt.
     if (deployment.countOfTcp('AttemptFails') > refusals && deployment.fronts.some((front) => front.listening().length > 1))

@@ -1,14 +1,35 @@
 /** The usual layout of a Go module: a main package, and a folder of SQL migrations. */
+import { readFileSync } from 'node:fs';
 import { posix } from 'node:path';
+import { attempt } from '../../../../base/node/attempt.ts';
+import { statOf } from '../../../../base/node/optional-files.ts';
+import { filesIn } from '../../files.ts';
 import { findSqlFiles } from '../../migrations.ts';
 import { clientsIn, hasMainDatabase } from '../clients.ts';
 import { filesBelow, has, quoteWord, type Stack, textIn, withoutComments } from './stack.ts';
 
 const MIGRATES = /\.AutoMigrate\(|\bgoose\.Up|\bmigrate\.New|\.Schema\.Create\(|CREATE TABLE/i;
+const OUTPUT_FOLDERS = ['.', 'bin', '.bin', 'build', 'dist', 'tmp'];
 
 function rankOf(path: string): number {
   if (/^(server|api|web|app|serve|http)|(server|api)$/.test(posix.basename(path))) return 0;
   return path === '.' ? 1 : /migrat|seed|tool|script|gen|worker|consumer|jobs|cli|contrib|example/.test(path) ? 3 : 2;
+}
+
+/** The programs that were built from this module after its last change. `go run` may lack their build tags, and starts more slowly. */
+function findCurrentPrograms(folder: string, sources: readonly string[]): readonly { path: string; main: string }[] {
+  const module = /^module\s+"?([^\s"]+)/m.exec(textIn(folder, 'go.mod'))?.[1];
+  const changedAt = (path: string): number => statOf(posix.join(folder, path))?.mtimeMs ?? 0;
+  const latestChange = sources.reduce((latest, path) => Math.max(latest, changedAt(path)), 0);
+  const paths = OUTPUT_FOLDERS.flatMap((output) => filesIn(posix.join(folder, output)).map((name) => `${output}/${name}`));
+  return paths.flatMap((path) => {
+    if (posix.extname(path) !== '' || changedAt(path) < latestChange) return [];
+    const bytes = attempt(() => readFileSync(posix.join(folder, path))) ?? Buffer.alloc(0);
+    // The build information names the main package.
+    const at = bytes.indexOf(`path\t${module}`);
+    if (at < 0 || bytes.toString('latin1', 1, 4) !== 'ELF') return [];
+    return { path, main: posix.join('.', bytes.toString('utf8', at + `path\t${module}`.length, bytes.indexOf('\n', at))) };
+  });
 }
 
 export function readGo(folder: string): Stack | null {
@@ -17,7 +38,14 @@ export function readGo(folder: string): Stack | null {
   const mains = sources.filter(({ text }) => /^package main\b/m.test(text) && /^func main\(/m.test(text));
   const packages = [...new Set(mains.map(({ path }) => posix.dirname(path)))].toSorted((a, b) => rankOf(a) - rankOf(b));
   if (packages.length === 0) return null;
-  const run = (path: string): string => `go run ${path === '.' ? '.' : quoteWord(`./${path}`)}`;
+  const programs = findCurrentPrograms(
+    folder,
+    sources.map(({ path }) => path),
+  );
+  const run = (path: string): string => {
+    const built = programs.find(({ main }) => main === path);
+    return built === undefined ? `go run ${path === '.' ? '.' : quoteWord(`./${path}`)}` : quoteWord(built.path);
+  };
   const all = sources.map(({ text }) => text).join('\n');
   const subcommand = /\b(?:Use|Name):\s*"(serve|server|web)"/.exec(all)?.[1];
   const required = textIn(folder, 'go.mod').replace(/^.*\/\/ indirect$/gm, '');
@@ -42,7 +70,9 @@ export function readGo(folder: string): Stack | null {
     embedded: /sqlite/.test(required) ? { name: 'SQLite', isCertain: !hasMainDatabase(databases) } : undefined,
     // A module that was not downloaded then fails at once. lib/pq demands TLS by default, which the temporary server does not offer.
     env: { GOPROXY: 'off', ...(required.includes('lib/pq') && { PGSSLMODE: 'disable' }) },
-    install: 'go mod download',
+    install:
+      programs[0] === undefined ? 'go mod download' : `go build -o ${quoteWord(programs[0].path)} ${quoteWord(`./${programs[0].main}`)}`,
+    notes: programs.length > 0 ? ['The service runs from your build, so build it again after each change.'] : [],
     // A container runs the built program, whose arguments suit the package too.
     programOf: (name) => run(packages.find((path) => posix.basename(path) === name) ?? (packages[0] as string)),
   };

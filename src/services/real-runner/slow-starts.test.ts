@@ -1,0 +1,12 @@
+import { expect, it } from 'vitest';
+import { describeSlowStarts, mustConfirmNow } from './slow-starts.ts';
+
+it('a search with a slow start goes on until little more than one restart fits into its time', () => {
+  expect([230_000, 140_000].map((timeLeftMs) => mustConfirmNow(timeLeftMs, 128_000, 1))).toEqual([false, true]);
+});
+
+it('the starts are counted in a note only if they took most of the time', () => {
+  const starts = { count: 3, totalMs: 340_000 };
+  expect(describeSlowStarts(starts, 356_000)).toEqual(['3 starts of the services took 340 of 356 s. Give the search more --time.']);
+  expect(describeSlowStarts(starts, 900_000)).toEqual([]);
+});
