@@ -1,7 +1,9 @@
 /** The products, at pinned versions. */
 
 import { labels as gitea } from './gitea/labels.ts';
+import { labels as marquez } from './marquez/labels.ts';
 import { labels as mediawiki } from './mediawiki/labels.ts';
+import { labels as miniflux } from './miniflux/labels.ts';
 import { labels as mlflow } from './mlflow/labels.ts';
 import { labels as postfixadmin } from './postfixadmin/labels.ts';
 import type { Packages, Product } from './product.ts';
@@ -30,4 +32,6 @@ export const PRODUCTS: readonly Product[] = [
   { name: 'gitea', packages: from('conda-forge', 'gitea=1.25.5'), labels: gitea },
   { name: 'mlflow', packages: from('conda-forge', 'mlflow=3.10.1', ...PYTHON), labels: mlflow },
   { name: 'wagtail', packages: from('conda-forge', 'wagtail=7.3.1', ...PYTHON), labels: wagtail },
+  { name: 'marquez', packages: from('maven', 'io.github.marquezproject:marquez-api:0.50.0'), labels: marquez },
+  { name: 'miniflux', packages: from('go', 'miniflux.app/v2@v2.3.5'), labels: miniflux },
 ];

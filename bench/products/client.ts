@@ -7,6 +7,7 @@ interface Click {
   readonly name?: string | undefined;
   readonly form?: Fields;
   readonly json?: unknown;
+  readonly text?: string;
 }
 
 /** The name of a click reaches the recording as a parameter of its `Accept` header, which servers ignore. */
@@ -17,12 +18,12 @@ export class Client {
   readonly #cookies = new Map<string, string>();
 
   /** Returns the body of the response. Follows no redirect, and throws on an error status. */
-  async send(method: string, path: string, { name, form, json }: Click = {}): Promise<string> {
+  async send(method: string, path: string, { name, form, json, text: given }: Click = {}): Promise<string> {
     const headers = new Headers(this.headers);
     if (name !== undefined) headers.set('accept', `*/*, text/plain;click=${name}`);
     if (json !== undefined) headers.set('content-type', 'application/json');
     if (this.#cookies.size > 0) headers.set('cookie', [...this.#cookies.values()].join('; '));
-    const body = form === undefined ? (JSON.stringify(json) ?? null) : new URLSearchParams(form);
+    const body = form === undefined ? (given ?? JSON.stringify(json) ?? null) : new URLSearchParams(form);
     const response = await fetch(`${process.env.BASE_URL}${path}`, { method, headers, body, redirect: 'manual' });
     for (const line of response.headers.getSetCookie()) {
       const [cookie = ''] = line.split(';');

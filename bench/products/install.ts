@@ -22,6 +22,15 @@ const INSTALLERS: Record<Packages['registry'], Installer> = {
   'conda-forge'(names, folder) {
     runTool('micromamba', ['create', '--yes', '--prefix', join(folder, 'env'), '--channel', 'conda-forge', ...names], folder);
   },
+  maven(names, folder) {
+    const options = ['--batch-mode', '--quiet', '-DoutputDirectory=.', '-Dmdep.stripVersion=true'];
+    for (const name of names) runTool('mvn', ['dependency:copy', `-Dartifact=${name}`, ...options], folder);
+  },
+  go(names, folder) {
+    runTool('go', ['mod', 'init', 'installed'], folder);
+    runTool('go', ['get', '-tool', ...names], folder);
+    runTool('go', ['build', '-o', 'bin/', 'tool'], folder);
+  },
 };
 
 export function install(product: Product): void {

@@ -1,7 +1,7 @@
 /** What the benchmark knows about a product: its packages, and the labels of its findings. */
 
 export interface Packages {
-  readonly registry: 'debian' | 'npm' | 'conda-forge';
+  readonly registry: 'debian' | 'npm' | 'conda-forge' | 'maven' | 'go';
   /** Each with its version, as the registry's client takes it. */
   readonly names: readonly string[];
 }
