@@ -1,7 +1,7 @@
 /** What an experiment finds of the files that earlier experiments have written. */
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, onTestFinished } from 'vitest';
 import { whyNoFence } from '../../src/services/real-runner/index.ts';
 import { openRunner, Session } from '../../src/services/real-runner/testing.ts';
 import { programIn, shop, writeProject } from './projects.ts';
@@ -54,6 +54,22 @@ describe.skipIf(whyNoFence() !== null)('between experiments (needs the fence)', 
   it('a service that refuses the pid file of its earlier process starts again from the original files', async () => {
     const onStart = "fs.writeFileSync('pid', '', { flag: 'wx' }); const file = fs.openSync('count', 'r+');";
     expect((await runExperiments(onStart, "fs.writeSync(file, '1'); return {};")).answers).toEqual(fourTimes({}));
+  });
+
+  it('the temporary folder of a restarted service neither forces a further restart, nor is it removed', async () => {
+    const server = `const fs = require('node:fs'); const folder = fs.mkdtempSync('work-');
+require('node:http').createServer((_, response) => response.end(String(fs.existsSync(folder)))).listen(process.env.PORT);`;
+    const program = programIn(writeProject({ 'server.cjs': server }), { entry: './server.cjs', nodes: 1, operations: shop.operations });
+    const session = new Session(program, { isFenced: true });
+    onTestFinished(() => session.close());
+    const runner = await openRunner(session);
+    const calls = [{ operation: 'buy', id: 1, variant: 0, instance: 0, settleMs: 0 }];
+    const experiment = { prefix: [], calls, schedule: { kind: 'serial', turns: [{ id: 1 }] }, settleMs: 0, probes: [] } as const;
+    for (const processes of ['any', 'own'] as const) await runner.reply({ experiment, processes });
+    expect([session.deployment.startCount, await session.deployment.fileStates.needsRestartToRewind()]).toEqual([2, false]);
+    await session.rewind(false);
+    expect((await runner.reply({ experiment, processes: 'any' })).outcome?.answers[0]?.body).toBe(true);
+    expect(session.deployment.startCount).toBe(2);
   });
 
   it('a write through shared memory is put back, although it leaves the times of the file alone', async () => {

@@ -297,6 +297,11 @@ it('a Go service runs from its build only while no source file is newer', () => 
   expect([1000, 3000].map(commandAfterChangeAt)).toEqual(['bin/shop', 'go run ./cmd/api']);
 });
 
+it("Django's superuser gets the fields that the project requires", () => {
+  const files = { 'shop/config.py': "APPS = ['django.contrib.auth']", 'users/models.py': 'REQUIRED_FIELDS = ["first_name", "email"]' };
+  expect(read({ ...DJANGO, ...files }).seeds).toMatch(/Password-1 DJANGO_SUPERUSER_FIRST_NAME=admin python3 manage.py createsuperuser/);
+});
+
 const CARGO = { 'Cargo.toml': '[dependencies]\nsqlx = { version = "0.8", features = ["postgres"] }', 'migrations/1_a.sql': 'SELECT 1' };
 
 it('a Rust service runs from its build, with its subcommand, and migrates by itself', () => {

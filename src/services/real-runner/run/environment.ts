@@ -5,8 +5,8 @@ import { type Authority, TRUST_STORE_PASSWORD } from '../network/certificates.ts
 import type { Endpoint, Variables } from '../program.ts';
 
 const CERTIFICATE_VARIABLES = ['SSL_CERT_FILE', 'NODE_EXTRA_CA_CERTS', 'REQUESTS_CA_BUNDLE', 'CURL_CA_BUNDLE', 'AWS_CA_BUNDLE'];
-/** A JVM lives here too briefly for its optimizing compiler to pay off. */
-const QUICK_JAVA_START = '-XX:TieredStopAtLevel=1';
+/** A JVM lives here too briefly for its optimizing compiler to pay off. Its file of counters in /tmp would force further restarts. */
+const QUICK_JAVA_START = '-XX:TieredStopAtLevel=1 -XX:-UsePerfData';
 
 export interface TrustFiles {
   readonly certificate: string;

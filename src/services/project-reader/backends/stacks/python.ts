@@ -184,7 +184,9 @@ function readDjango(project: PythonProject): Stack | null {
   const settings = djangoDatabasesOf(project);
   const seeds = [...sources.keys()].flatMap((path) => /management\/commands\/(seed(?:_?(?:db|data))?)\.py$/.exec(path)?.[1] ?? []);
   const hasUsers = matching(project, /settings|config/).includes('django.contrib.auth') && matching(project, /createsuperuser/) === '';
-  const administrator = hasUsers ? [`${ADMINISTRATOR} ${python} manage.py createsuperuser --noinput`] : [];
+  const required = capturesIn(/\bREQUIRED_FIELDS\s*=\s*[[(][^\])]*/.exec(matching(project, /models/))?.[0] ?? '', /['"](\w+)['"]/g);
+  const fields = required.flatMap((name) => (/^(username|email)$/.test(name) ? [] : ` DJANGO_SUPERUSER_${name.toUpperCase()}=admin`));
+  const administrator = hasUsers ? [`${ADMINISTRATOR}${fields.join('')} ${python} manage.py createsuperuser --noinput`] : [];
   return {
     name: 'Django',
     starts: [`${python} manage.py runserver --noreload 127.0.0.1:$PORT`],
