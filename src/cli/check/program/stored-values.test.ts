@@ -111,3 +111,12 @@ it.each([
   const places = [{ ...place, statement, following: [statement] }];
   expect(hideIn({ places }).comparison?.places).toMatchObject([{ request: shown, statement: shown, following: [shown] }]);
 });
+
+it.each([
+  ['has old_keys.signingKey = ["AfSM8"] instead of ["Aegnb", "AfSM8"]', 'has old_keys.signingKey = [redacted]'],
+  ['has tags = ["a"] and salt = "x9Kq" instead of "b7Lm"', 'has tags = ["a"] and salt = [redacted]'],
+  ['loses an update: encryption_key is "x9Kq" instead of "b7Lm"', 'loses an update: encryption_key is [redacted]'],
+  ['has monkey = "brown", and its token is accepted twice', 'has monkey = "brown", and its token is accepted twice'],
+])('the damage "%s" is shown as "%s"', (harm, shown) => {
+  expect(hideIn({ findings: [{ ...RACE, harm }] }).findings[0]?.harm).toBe(shown);
+});

@@ -23,17 +23,34 @@ const COMMAND_TOKEN = new RegExp(`(${NAME_IN_COMMAND.source})|${VALUE_IN_COMMAND
 const CONSTANT = /^(\d|true|false|null|NX|XX|EX|PX|\.\.\.)$/;
 /** The statements that other lines of a report quote: in backticks, or after these words. */
 const QUOTED_STATEMENT = /(?<=`)(?:[A-Z]{3,} |select |[\w.-]+\.\w+\([{[])[^`]+(?=`)|(?<=^Repeated: |a deadlock ends ).*/g;
-const FIELD_WITH_VALUE = /([\w.]+) = ("(?:[^"\\]|\\.)*"|(?!\d+\b)[^\s,;]{8,})( instead of "(?:[^"\\]|\\.)*")?/g;
+const FIELD_WITH_LIST = /([\w.]+)( = | is )(?=[[{])/g;
+const FIELD_WITH_VALUE = /([\w.]+)( = | is )("(?:[^"\\]|\\.)*"|(?!\d+\b)[^\s,;]{8,})( instead of "(?:[^"\\]|\\.)*")?/g;
 
 /** The key of a row or a document, and all but the first word of a key of Redis. Keys can be tokens or email addresses. */
 const KEY = /(?<= (?:row|document) )(?:"(?:[^"\\]|\\.)*"|\d+|\((?:[^()"]|"(?:[^"\\]|\\.)*")*\))|(?<=\bthe key [\w-]*:)\S*[^\s:]/g;
 /** A small number is a harmless id. */
 const VALUE_IN_KEY = /"(?:[^"\\]|\\.)*"|\d{10,}|^(?!\d+$|[("]).+/g;
 
+/** Hiding a harmless value costs little here, so any name with a word such as `key` counts. */
+const mayBeCredential = (name: string): boolean =>
+  isSecretName(name) || name.split(/[._]|(?<=[a-z])(?=[A-Z])/).some((word) => /^(keys?|salt|seed|signing|private)$/i.test(word));
+
+/** A list or an object may be nested or cut off, so the rest of its line is hidden with it. */
+function hideList(line: string): string {
+  const field = [...line.matchAll(FIELD_WITH_LIST)].find(
+    ({ 0: head, 1: name = '', index }) => mayBeCredential(name) && !line.startsWith('[redacted]', index + head.length),
+  );
+  return field === undefined ? line : `${line.slice(0, field.index)}${field[0]}[redacted]`;
+}
+
 const hideCredentials = (text: string): string =>
   text
+    .replace(/.+/g, hideList)
     .replace(KEY, (key) => key.replace(VALUE_IN_KEY, '?'))
-    .replace(FIELD_WITH_VALUE, (field, name: string) => (isSecretName(name) ? `${name} = [redacted]` : field));
+    .replace(FIELD_WITH_VALUE, (field, name: string, sign: string, value: string) => {
+      const isSentence = sign === ' is ' && !value.startsWith('"');
+      return mayBeCredential(name) && !isSentence ? `${name}${sign}[redacted]` : field;
+    });
 
 /** Replaces each value in the statement with `?`, except constants and the values in `shown`. */
 export function hideValuesOfStatement(statement: string, shown: ReadonlySet<string>): string {
