@@ -319,6 +319,11 @@ it("a Rust service keeps the arguments of its container's command", () => {
   expect(read({ ...CARGO, ...files })).toMatchObject({ command: 'target/debug/shop --run-migrations', migrate: 'migrations' });
 });
 
+it('the migrations of a Cargo workspace may be in a member', () => {
+  const member = { 'shop/Cargo.toml': 'postgres', 'shop/migrations/1_a.up.sql': 'SELECT 1' };
+  expect(read({ 'Cargo.toml': '[workspace]', ...member }).migrate).toBe('shop/migrations');
+});
+
 const MODULES = { 'pom.xml': 'spring-boot', 'db/pom.xml': 'mysql', 'db/src/main/A.java': '', 'web/pom.xml': '', 'web/src/main/B.java': '' };
 
 it.each([
@@ -338,10 +343,11 @@ it('Spring Boot leaves its embedded database by variables, and not by the profil
   const { env } = read({
     ...spring('postgresql com.h2database'),
     'src/main/resources/application.yml': 'url: jdbc:h2:mem:a\ndriver-class-name: org.h2.Driver',
+    'src/main/resources/application-local.yml': 'debug: true',
     'src/main/resources/application-cloud.yml': 'url: jdbc:postgresql://db/a',
   });
   expect(env).toMatchObject({ SPRING_DATASOURCE_URL: 'jdbc:postgresql://localhost:5432/app', SPRING_DATASOURCE_DRIVER_CLASS_NAME: '' });
-  expect(env).not.toHaveProperty('SPRING_PROFILES_ACTIVE');
+  expect(env.SPRING_PROFILES_ACTIVE).toBe('local');
 });
 
 it("only the fields of pydantic's settings are variables, and PATH is never among them", () => {

@@ -22,7 +22,7 @@ const MENTION = /(?:^[ \t]*(?:\$ |@)?|`)([a-z.][\w ./:=-]+)(?=`|\r?$)/gm;
 const SERVES =
   /^\S+ (.* )?(serve|server|web|start|-jar|-S)( |$)|^\.\/\S+( -+c\S*( \S+)?)?$|^(python3?|ruby|node) \S*(app|main|server|run)\.\w+$/;
 const NO_MENTION =
-  /^(sudo|systemctl|service|brew|git|ssh|pg_ctl\w*|rm|mv|cp|mkdir)\b|\b(test|docs?|down|rollback|fresh|configure|install|the|to|your?)\b/;
+  /^(sudo|systemctl|service|brew|git|ssh|pg_ctl\w*|rm|mv|cp|mkdir)\b|\b(test|docs?|down|rollback|revert|redo|info|status|fresh|configure|install|the|to|your?)\b/;
 
 function roleOf(name: string): DeclaredCommand['role'] | null {
   if (NO_PART.test(name)) return null;

@@ -35,13 +35,14 @@ export function readRust(folder: string): Stack | null {
   const [manifests, source, programs] = [withoutComments(textOfFiles(/^Cargo\.toml$/)), textOfFiles(/\.rs$/), findPrograms(folder)];
   const starts = programs.filter((path, i) => i === 0 || !NO_SERVER.test(path)).map(quoteWord);
   const subcommand = SERVER_SUBCOMMAND.exec(source)?.[1]?.toLowerCase();
+  const schemas = filesBelow(folder, /^Cargo\.toml$/).flatMap((path) => findSqlFiles(posix.join(folder, posix.dirname(path))));
   const databases = clientsIn(manifests);
   return {
     name: 'Rust',
     starts: [],
     lastResorts:
       starts[0] === undefined ? ['cargo run --offline'] : [...(subcommand ? [`${starts[0]} ${subcommand}`] : []), ...starts.slice(0, 2)],
-    schemas: findSqlFiles(folder),
+    schemas: [...new Map(schemas.map((step) => [JSON.stringify(step), step])).values()],
     migratesAtStart: MIGRATES.test(source),
     databases,
     embedded: /sqlite/.test(manifests) ? { name: 'SQLite', isCertain: !hasMainDatabase(databases) } : undefined,

@@ -44,13 +44,17 @@ function chooseDatabase(
   const main = clients.find(takesSql);
   if (main === undefined) return { env: {} };
   const url = `jdbc:${main === 'postgres' ? 'postgresql' : 'mysql'}://localhost:${usualPortOf(main)}/app`;
+  // That profile may have further settings without which the service does not start.
+  const local = active.length > 0 ? undefined : ['local', 'dev'].find((name) => settings.has(name));
+  const used = [general, ...[...active, local ?? []].flat().map((name) => settings.get(name))].join('\n');
   const env = {
+    ...(local !== undefined && { SPRING_PROFILES_ACTIVE: local }),
     SPRING_DATASOURCE_URL: url,
     SPRING_DATASOURCE_USERNAME: 'app',
     SPRING_DATASOURCE_PASSWORD: 'password',
     // With an empty value, Spring derives the setting from the URL.
-    ...(/driver-?class-?name/i.test(general) && { SPRING_DATASOURCE_DRIVER_CLASS_NAME: '' }),
-    ...(/database-?platform/i.test(general) && { SPRING_JPA_DATABASE_PLATFORM: '' }),
+    ...(/driver-?class-?name/i.test(used) && { SPRING_DATASOURCE_DRIVER_CLASS_NAME: '' }),
+    ...(/database-?platform/i.test(used) && { SPRING_JPA_DATABASE_PLATFORM: '' }),
   };
   return { main, env };
 }
