@@ -51,6 +51,12 @@ describe.skipIf(whyNoFence() !== null)('between experiments (needs the fence)', 
     });
   });
 
+  it("the metrics file of Prometheus' client causes no restart", async () => {
+    const onStart = "const file = fs.openSync('counter_' + process.pid + '.db', 'w+'); let count = 0;";
+    const handler = 'fs.writeSync(file, String(++count), 0); return {};';
+    expect(await runExperiments(onStart, handler)).toEqual({ answers: fourTimes({}), notices: [], starts: 1 });
+  });
+
   it('a service that refuses the pid file of its earlier process starts again from the original files', async () => {
     const onStart = "fs.writeFileSync('pid', '', { flag: 'wx' }); const file = fs.openSync('count', 'r+');";
     expect((await runExperiments(onStart, "fs.writeSync(file, '1'); return {};")).answers).toEqual(fourTimes({}));

@@ -99,9 +99,9 @@ class ServiceCopier {
       onServer: (kind, place) => this.#note(`${kind} at ${describePlace(place)}`, () => draft.addPlace(kind, place)),
       onSource: (source) => this.#noteSource(source),
     });
-    // The service is connected to these servers, so no start has to be spent on finding them.
+    // The settings name these running servers, so no start has to be spent on finding them.
     for (const { kind, place } of named.sources)
-      if ('port' in place && service.peerPorts.includes(place.port) && !this.#givenKinds.includes(kind)) draft.addPlace(kind, place);
+      if ('port' in place && service.otherPorts.includes(place.port) && !this.#givenKinds.includes(kind)) draft.addPlace(kind, place);
     for (const kind of service.peerPorts.flatMap((port) => kindAtPort(port) ?? [])) draft.changeServer(kind, {});
     // A service may not connect to a store that starts empty, such as Redis, until a user logs in.
     for (const kind of databaseNames.filter((each) => STORES[each].loadCopier === undefined))

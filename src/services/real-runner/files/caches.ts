@@ -15,6 +15,8 @@ const TOOL_FILES = [
   '\\.npm/_(cacache|logs)',
   '\\.cache/go-build',
   'hsperfdata_[^/]+',
+  // The metrics of Prometheus' client for Python, with the id of their process.
+  '(counter|gauge_[a-z]+|histogram|summary)_\\d+\\.db',
   'tmp/cache/(bootsnap[^/]*|assets)',
   'storage/framework/views',
   'templates_c',

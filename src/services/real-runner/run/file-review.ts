@@ -3,7 +3,7 @@
 import { closeSync, openSync, readSync } from 'node:fs';
 import { attempt } from '../../../base/node/attempt.ts';
 import { type Experiment, keyOfStart, type Outcome } from '../../experiments/index.ts';
-import { isLog } from '../files/caches.ts';
+import { isLog, isNeverPutBack } from '../files/caches.ts';
 import { shownPath } from '../files/change-tracker.ts';
 import type { FileChange } from '../files/snapshots.ts';
 import { CacheTrials } from './cache-trials.ts';
@@ -69,7 +69,7 @@ export class FileReview {
     const { instances, sqlite } = this.#deployment;
     const open = instances
       .flatMap(({ machine }) => machine.view?.filesOpenForUpdate() ?? [])
-      .filter((path) => /\.(sqlite3?|db)$/.test(path));
+      .filter((path) => /\.(sqlite3?|db)$/.test(path) && !isNeverPutBack(path, 0));
     return new Set([...open, ...this.#sqliteFiles, ...sqlite.doubts.unexplained].flatMap((path) => sqlite.describeGap(path) ?? []));
   }
 
