@@ -8,7 +8,7 @@ const LIMITS = `* **The public bugs were chosen among those that Lightcone can s
 * On the bugs that both find, the stress test is about four times cheaper. The simulator's recorded time can also lack that of its database servers,
   which is a quarter of the whole in the checkout example.
 * A model wrote and labelled the services of the zoo, and the comparison was developed with them.
-  [The first tries](../docs/testing/first-tries.md) had more misses and false alarms.`;
+  [The first tries](../docs/testing/first-tries.md) on other people's applications had more misses.`;
 
 const USAGE = `## Running the benchmarks
 

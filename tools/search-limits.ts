@@ -77,7 +77,7 @@ function limitRows(): readonly Row[] {
     { subject: 'operations', simulate: formatCount(MOST_OPERATIONS), setting: '`recording.skip` leaves some out' },
     { subject: 'dependent statements at which a request is held', simulate: formatCount(MOST_POINTS) },
     {
-      subject: 'calls that [made rows](serial-comparison.md#reaching-a-limit) stand for',
+      subject: 'calls that [synthetic rows](serial-comparison.md#reaching-a-limit) stand for',
       simulate: `${formatCount(MOST_TIMES.rows)}, or ${formatCount(MOST_TIMES.counters)} if only counters move`,
     },
     { subject: 'changed rows and keys in one experiment', simulate: formatCount(MOST_CHANGES) },

@@ -81,7 +81,7 @@ describe('the manual', () => {
   });
 
   it.each([
-    ['README.md', 1000],
+    ['README.md', 900],
     ['docs/tutorial.md', 1200],
     ['docs/', 135_000],
     ['docs/guides/', 50_000],

@@ -193,6 +193,15 @@ describe.skipIf(whyNoFence() !== null)('a copy of MongoDB', () => {
     expect((await commandIn(folder).lightcone('check ./lightcone/program.mjs')).err).toContain('a copy stays out of git');
   });
 
+  it('starts empty if the database has no collection yet', async () => {
+    const { folder, url } = await startShop();
+    const app = `const db = new (${requireOf('mongodb')}.MongoClient)(process.env.STORE).db();
+      require('node:http').createServer(async (_, response) => response.end(String(await db.collection('things').countDocuments()))).listen(process.env.PORT);`;
+    writeFileSync(join(folder, 'app.cjs'), app);
+    const { port } = await startDevelopmentServer(folder, 'node app.cjs', { STORE: url.replace('/shop?', '/new?') });
+    expect(await pageOfCopy(folder, `--from ${port}`)).toBe('0');
+  });
+
   it.skipIf(findProgram('mongodump') === null)('comes from an archive of mongodump', async () => {
     const { folder, url, port, original } = await startShop();
     execFileSync('mongodump', ['--quiet', '--gzip', '--archive=shop.gz', url], { cwd: folder });

@@ -109,7 +109,8 @@ export async function compare(
     get quick() {
       return options.quick && (program.databases.length > 0 || deployment.sqlite.isCompared);
     },
-    isTimeShort: (count) => mustConfirmNow(options.timeLeftMs?.() ?? Number.POSITIVE_INFINITY, session.launchMs, count),
+    isTimeShort: (count) =>
+      mustConfirmNow(options.timeLeftMs?.() ?? Number.POSITIVE_INFINITY, Date.now() - session.startMs, session.launchMs, count),
     onFinding: (finding) => options.onFinding?.(withRun(finding), resultNow()),
   });
   const goesOn = (): boolean =>

@@ -2,7 +2,11 @@ import { expect, it } from 'vitest';
 import { describeSlowStarts, mustConfirmNow } from './slow-starts.ts';
 
 it('a search with a slow start goes on until little more than one restart fits into its time', () => {
-  expect([230_000, 140_000].map((timeLeftMs) => mustConfirmNow(timeLeftMs, 128_000, 1))).toEqual([false, true]);
+  expect([230_000, 140_000].map((timeLeftMs) => mustConfirmNow(timeLeftMs, 130_000, 128_000, 1))).toEqual([false, true]);
+});
+
+it('findings are confirmed in the last quarter of the time, also if a restart is quick', () => {
+  expect([130_000, 110_000].map((timeLeftMs) => mustConfirmNow(timeLeftMs, 480_000 - timeLeftMs, 500, 1))).toEqual([false, true]);
 });
 
 it('the starts are counted in a note only if they took most of the time', () => {

@@ -11,9 +11,12 @@ export interface Starts {
   totalMs: number;
 }
 
-/** Whether the time that is left only just suffices for a restart, and for confirming `count` findings after it. */
-export function mustConfirmNow(timeLeftMs: number, launchMs: number, count: number): boolean {
-  return timeLeftMs < launchMs + Math.min(launchMs, LONGEST_MARGIN_MS) + (count + 1) * CONFIRMATION_MS;
+/**
+ * Whether the time that is left only just suffices for a restart, and for confirming `count` findings after it. A single experiment
+ * may take minutes, so the findings never wait beyond three quarters of the time.
+ */
+export function mustConfirmNow(timeLeftMs: number, elapsedMs: number, launchMs: number, count: number): boolean {
+  return 3 * timeLeftMs < elapsedMs || timeLeftMs < launchMs + Math.min(launchMs, LONGEST_MARGIN_MS) + (count + 1) * CONFIRMATION_MS;
 }
 
 /** For a search that has ended early. Empty unless the starts took most of its time. */

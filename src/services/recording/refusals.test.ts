@@ -14,3 +14,15 @@ it.each([
   const result = operationResultOf(response, refusalOf(request, response));
   expect(resultInWords({ status: result.status, error: null, body: JSON.parse(await result.text()) })).toBe(words);
 });
+
+it.each([
+  [{ errno: 501, errmsg: 'Please log in' }, 422],
+  [{ code: 401, msg: 'expired' }, 401],
+  [{ errno: 0, errmsg: 'ok' }, undefined],
+  [{ code: 20_000, message: 'ok' }, undefined],
+  [{ id: 7, code: 404, message: 'a stored error report' }, undefined],
+])('the envelope %j with status 200 stands for the error status %s', (envelope, status) => {
+  const request = { method: 'POST', path: '/orders', headers: [], body: '' } as unknown as RequestMessage;
+  const response = { status: 200, headers: [], body: JSON.stringify(envelope) } as unknown as ResponseMessage;
+  expect(refusalOf(request, response)?.status).toBe(status);
+});

@@ -50,6 +50,13 @@ function isFilled(value: unknown, depth = 0): boolean {
   return depth > DEEPEST || Object.values(value).some((each) => isFilled(each, depth + 1));
 }
 
+/** Whether the result is an envelope with an error number, as in `{ errno: 501, errmsg }` or `{ code: 401, msg }`. */
+function hasErrorNumber({ errno, errcode, code, errmsg, msg, message }: { readonly [field: string]: unknown }): boolean {
+  if (typeof (errmsg ?? msg ?? message) !== 'string') return false;
+  // A `code` of success may be 0, 1, 200 or 20000, so only the error statuses of HTTP count.
+  return [errno, errcode].some((each) => typeof each === 'number' && each !== 0) || (typeof code === 'number' && code >= 400 && code < 600);
+}
+
 /** The part of a result that reports an error. An object with an id is a stored record, whatever its fields say. */
 function errorIn(result: unknown, depth = 0): unknown {
   if (Array.isArray(result))
@@ -58,6 +65,7 @@ function errorIn(result: unknown, depth = 0): unknown {
     return undefined;
   const { error, errors, userErrors, serverError, validationErrors, success, ok, status, type, __typename: typeName } = result;
   const saysFailure = [status, type, result.result].some((word) => typeof word === 'string' && /^(error|fail(ed|ure)?)$/i.test(word));
+  if (depth === 0 && success !== true && hasErrorNumber(result)) return result;
   if (success === false || ok === false || saysFailure || (typeof typeName === 'string' && typeName.endsWith('Error'))) return result;
   const inner = Object.entries(result)
     .filter(([key]) => key !== '__typename')
@@ -104,7 +112,10 @@ export function refusalOf(request: RequestMessage, response: ResponseMessage, su
     return { status: UNPROCESSABLE, reason: `a redirect to ${oneLine(withoutOrigin(target), LONGEST_REASON)}` };
   const error = errorIn(resultOf(response));
   if (error !== undefined)
-    return { status: UNPROCESSABLE, reason: `status ${status} with an error (${oneLine(JSON.stringify(error), LONGEST_REASON)})` };
+    return {
+      status: Object(error).code === UNAUTHORIZED ? UNAUTHORIZED : UNPROCESSABLE,
+      reason: `status ${status} with an error (${oneLine(JSON.stringify(error), LONGEST_REASON)})`,
+    };
   // A form that is refused comes back with its complaints.
   const isPage = target === undefined && contentTypeOf(response).includes('html') && resultOf(response) === undefined;
   if (success === undefined || !isPage || (usualTarget === undefined && !contentTypeOf(success).includes('json'))) return null;

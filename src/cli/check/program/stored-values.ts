@@ -66,7 +66,7 @@ export function hideValuesOfStatement(statement: string, shown: ReadonlySet<stri
 
 /** Splits operation names into lowercase words. Routes keep these words, because the report already shows the names. */
 const wordsOf = (operations: readonly string[]): ReadonlySet<string> =>
-  new Set(operations.flatMap((name) => name.split(/(?=[A-Z])/)).map((word) => word.toLowerCase()));
+  new Set(operations.flatMap((name) => name.split(/(?=[A-Z])/)).map((word) => word.toLowerCase().replace(/\d+$/, '')));
 
 const hideQuoted = (text: string, shown: ReadonlySet<string>): string =>
   text.replace(QUOTED_STATEMENT, (statement) => hideValuesOfStatement(statement, shown));

@@ -30,7 +30,7 @@ import { readPython } from './stacks/python.ts';
 import { readRails } from './stacks/rails.ts';
 import { readRust } from './stacks/rust.ts';
 import { readSpring } from './stacks/spring.ts';
-import { type EmbeddedDatabase, filesBelow, has, type Stack, type StackReader, stepsIn, textIn } from './stacks/stack.ts';
+import { capturesIn, type EmbeddedDatabase, filesBelow, has, type Stack, type StackReader, stepsIn, textIn } from './stacks/stack.ts';
 
 /** The values of `--command` and `--migrate`. */
 export interface GivenCommands {
@@ -159,7 +159,10 @@ function startsOf(
     ...ofFiles(mentioned).slice(0, MOST_MENTIONED),
   ];
   const distinct = all.filter(({ command }, i) => all.findIndex((other) => other.command === command) === i);
-  const runnable = distinct.filter(({ command, isUsual }) => isUsual || command.startsWith('go ') || isInstalled(folder, command));
+  const lacksJar = (command: string): boolean => capturesIn(command, /-jar ([\w./-]+)(?!\S)/g).some((jar) => !has(folder, jar));
+  const runnable = distinct.filter(
+    ({ command, isUsual }) => isUsual || command.startsWith('go ') || (isInstalled(folder, command) && !lacksJar(command)),
+  );
   return runnable.length > 0 ? runnable : distinct;
 }
 

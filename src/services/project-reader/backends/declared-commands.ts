@@ -6,7 +6,7 @@ import { isWorkerScript } from '../services.ts';
 import type { BuiltService, Compose, ComposeCommand } from '../settings/compose/compose.ts';
 import { readPackage } from '../workspaces.ts';
 import { type CommandLine, isInstalled, readCommandLine } from './command-lines.ts';
-import { filesBelow, has, quoteWord, type Stack, textIn, withoutComments } from './stacks/stack.ts';
+import { filesBelow, quoteWord, type Stack, textIn, withoutComments } from './stacks/stack.ts';
 
 export interface DeclaredCommand extends CommandLine {
   readonly role: 'web' | 'worker' | 'release';
@@ -108,7 +108,6 @@ export function findMentionedCommands(folder: string, adapt: (command: string) =
       [...textIn(folder, source).matchAll(MENTION)]
         .map(([, line = '']) => ({ ...readCommandLine(folder, line), role: 'web' as const, source }))
         .filter(({ main }) => main !== null && !NO_MENTION.test(main) && isInstalled(folder, adapt(main)))
-        .filter(({ main }) => [/-jar (\S+)/.exec(main ?? '')?.[1] ?? []].flat().every((jar) => has(folder, jar)))
         .map((line) => (line.isKnownServer || SERVES.test(line.main ?? '') ? line : { ...line, main: null })),
     );
 }

@@ -59,7 +59,8 @@ const MOST_LEASE_WAITS = 2;
 const CATALOG = /^(template[01]|mysql|sys|information_schema|performance_schema)$/;
 /** Clients log in there to ask for their own database, but some keep their tables there. */
 const FOR_ADMINISTRATION = /^(postgres|admin)$/;
-const NO_SUCH_DATABASE = ['3D000', 'ER_BAD_DB_ERROR', 'NamespaceNotFound'];
+const NO_SUCH_DATABASE = ['3D000', 'ER_BAD_DB_ERROR'];
+const EMPTY_DATABASE = 'NamespaceNotFound';
 
 const isSamePort = (a: ServerPlace, b: ServerPlace): boolean => 'port' in a && 'port' in b && a.port === b.port;
 
@@ -85,6 +86,7 @@ class ServiceCopier {
   #stop = new AbortController();
   #hasLoggedIn = false;
   #usesSqlite = false;
+  #hasEmptyDatabase = false;
 
   constructor(service: RunningService, draft: CopyDraft, named: NamedDatabases, options: CopyOptions) {
     this.#service = service;
@@ -110,7 +112,7 @@ class ServiceCopier {
   }
 
   get #hasDatabase(): boolean {
-    return this.#draft.kinds.some((kind) => this.#draft.serverOf(kind).databases.length > 0);
+    return this.#hasEmptyDatabase || this.#draft.kinds.some((kind) => this.#draft.serverOf(kind).databases.length > 0);
   }
 
   #note(key: string, work: () => unknown): void {
@@ -150,6 +152,9 @@ class ServiceCopier {
     onStep(`copying the database ${name}`);
     this.#draft.addPlace(kind, place);
     const lines = await this.#draft.add(source, signal).catch((error: Error) => {
+      // MongoDB creates a database with its first document.
+      this.#hasEmptyDatabase ||= Object(error.cause).code === EMPTY_DATABASE && !FOR_ADMINISTRATION.test(name);
+      if (Object(error.cause).code === EMPTY_DATABASE) return [`The database ${name} is empty, so the copy starts empty too.`];
       if (NO_SUCH_DATABASE.includes(Object(error.cause).code))
         return [`The service asks for the database ${name}, which your server lacks.`];
       // Some clients cannot lend their login, but the variables may have it.

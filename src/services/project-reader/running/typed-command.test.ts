@@ -29,7 +29,7 @@ describe('the command of a process', () => {
 
   it.each([
     [['/bin/sh', 'manage.py', 'runserver', '0.0.0.0:8000'], 'sh manage.py runserver 0.0.0.0:8000 --noreload'],
-    [['sh', 'FOLDER/bin/uvicorn', 'main:app', '--reload'], 'sh "$PWD"/bin/uvicorn main:app'],
+    [['sh', 'FOLDER/bin/uvicorn', 'main:app', '--reload', '--reload-dir', 'app'], 'sh "$PWD"/bin/uvicorn main:app'],
     [['sh', '--import', 'file://FOLDER/a.mjs', '', "it's"], `sh --import file://"$PWD"/a.mjs '' 'it'\\''s'`],
     [['sh', '--plugin', 'python3', '--workers=4', '-p', '8000'], 'sh --plugin python3 --workers=4 -p 8000'],
     [['sh', '--watch', 'bin', '--watch', 'bin', 'php artisan serve'], `sh bin --watch bin 'php artisan serve'`],

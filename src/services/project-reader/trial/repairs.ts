@@ -71,8 +71,8 @@ function valueDemanded(complaint: string, proposed: string): string {
     .exec(complaint.replace(/,? received.*/, ''))?.[1]
     ?.match(/[\w-]+/g);
   if (choices) return choices.includes(proposed) ? proposed : (choices[0] as string);
-  if (/\b(a|an|expected) ['"]?(number|integer)|\bNaN\b|\bis(Int|Number)\b/i.test(complaint) && !/^\d+$/.test(proposed)) return '3600';
-  if (/\b(a|expected) ['"]?bool|\bisBoolean\b/i.test(complaint)) return 'false';
+  if (/\b(a|an|expected|valid) ['"]?(number|integer)|\bNaN\b|\bis(Int|Number)\b/i.test(complaint) && !/^\d+$/.test(proposed)) return '3600';
+  if (/\b(a|expected|valid) ['"]?bool|\bisBoolean\b/i.test(complaint)) return 'false';
   const length = Number(/(?:at least|>=|minimum of|exactly|equal to) ?(\d{2,3})\b/i.exec(complaint)?.[1] ?? 0);
   return proposed === MADE_UP_SECRET ? proposed.padEnd(length, '0') : proposed;
 }

@@ -62,8 +62,12 @@ function explain(diagnosis: Diagnosis): string {
     'stale cache': `${operation} reads ${earlier}, and stores the result in ${later} after ${rival} has changed ${earlier}.`,
     'cache cleared before commit': `${operation} clears ${earlier} before its write is visible, so ${rival} still reads the old value and caches it again.`,
     'separate writes':
-      first?.isInTransaction && first.accesses.some(({ action }) => action === 'delete')
-        ? `${operation} deletes rows of ${earlier}, but its transaction does not cover the rows that ${rival} writes there.`
+      first?.isInTransaction &&
+      harmful?.isInTransaction &&
+      harmful.accesses.some(({ action }) => action === 'insert') &&
+      first.accesses.some(({ action }) => action === 'delete' || action === 'update') &&
+      earlier === later
+        ? `${operation} changes the existing rows of ${earlier}, but misses the rows that ${rival} inserts. A transaction alone does not prevent that.`
         : `${operation} is only half done when ${rival} runs.`,
     'writes out of order': `${operation} comes before ${rival} at ${earlier}, but after it at ${later}.`,
     deadlock: `${operation} and ${rival} each hold a lock for which the other waits.`,
