@@ -62,7 +62,7 @@ describe('the prose is true', () => {
   it("the README's test command is what CI runs, to the letter", () => {
     const [, command = 'none'] = /^(npm ci && .*npm test)$/m.exec(read('README.md')) ?? [];
     expect(command).toContain('LIGHTCONE_INSTALL=1');
-    expect(read('.ci/run').split('\n')).toContain(`${command} || status=1`);
+    expect(read('.ci/run').split(/\n */)).toContain(`${command} || status=1`);
   });
 });
 

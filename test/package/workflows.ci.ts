@@ -18,8 +18,3 @@ it('the jobs of CI cover `npm test` and every shard of `test:ci`', () => {
   const [first, ...shards] = parse(readFileSync(join(root, '.github/workflows/ci.yml'), 'utf8')).jobs.part.strategy.matrix.part;
   expect([first, ...shards]).toEqual(['test', ...shards.map((_: string, i: number) => `ci ${i + 1}/${shards.length}`)]);
 });
-
-it('.ci/run refuses an unknown part before it changes anything', () => {
-  const { status, stderr } = spawnSync('bash', ['.ci/run', 'tests'], { cwd: root, encoding: 'utf8' });
-  expect([status, stderr]).toEqual([2, expect.stringContaining('usage: .ci/run')]);
-});

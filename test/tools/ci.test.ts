@@ -9,7 +9,7 @@ const folder = mkdtempSync(join(tmpdir(), 'lightcone-ci-'));
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
 
 /** Runs .ci/run with an `npm` that does as the script says; it is given ci, test or run test:ci. */
-function ciRun(name: string, npm: string): { code: number | null; last: string } {
+function ciRun(name: string, npm: string, ...args: readonly string[]): { code: number | null; last: string } {
   const home = join(folder, name);
   mkdirSync(join(home, '.ci'), { recursive: true });
   mkdirSync(join(home, 'bin'));
@@ -17,13 +17,20 @@ function ciRun(name: string, npm: string): { code: number | null; last: string }
   writeFileSync(join(home, 'bin', 'npm'), `#!/bin/bash\nmkdir -p .lightcone/results\ncase "$*" in\n${npm}\nesac\n`);
   chmodSync(join(home, 'bin', 'npm'), 0o755);
   const env = { ...process.env, PATH: `${join(home, 'bin')}:${process.env.PATH}` };
-  const ended = spawnSync('bash', [join(home, '.ci', 'run')], { encoding: 'utf8', env, cwd: folder });
+  const ended = spawnSync('bash', [join(home, '.ci', 'run'), ...args], { encoding: 'utf8', env, cwd: folder });
   return { code: ended.status, last: ended.stdout.trimEnd().split('\n').at(-1) ?? '' };
 }
 
 const good = `test) echo "100 0" >.lightcone/results/test ;;\n"run test:ci") echo "7 0" >.lightcone/results/ci ;;`;
 
 describe.skipIf(process.platform === 'win32')('.ci/run (needs bash)', () => {
+  it('runs and counts only the part that it is given, and refuses an unknown part', () => {
+    const npm = `${good}\n"run test:ci -- --shard=2/3") echo "3 0" >.lightcone/results/ci ;;`;
+    expect(ciRun('first-part', npm, 'test')).toEqual({ code: 0, last: '100 passed, 0 failed' });
+    expect(ciRun('shard', npm, 'ci', '2/3')).toEqual({ code: 0, last: '3 passed, 0 failed' });
+    expect(ciRun('unknown-part', npm, 'tests')).toEqual({ code: 2, last: '' });
+  });
+
   it('ends with the sum of what both suites counted', () => {
     expect(ciRun('good', good)).toEqual({ code: 0, last: '107 passed, 0 failed' });
   });

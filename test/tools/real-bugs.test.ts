@@ -112,7 +112,9 @@ describe('the figures of the benchmark real-bugs', () => {
 
   it('do not count a fixed version that did not run, ran too few seeds or is unknown', () => {
     for (const fixed of [undefined, { ...passed, count: 199 }, { ...passed, verdict: 'unknown' as const }])
-      expect(missedBars({ fixed })).toEqual(['fixed versions that pass 200 seeds']);
+      expect(missedBars({ fixed })).toEqual([
+        'fixed versions with a complete, passing search of 200 seeds (an incomplete search is no false alarm)',
+      ]);
   });
 
   it('do not count a stress test that did not run, or had less CPU time', () => {
