@@ -133,7 +133,7 @@ static bool put_java_stack(FILE *out) {
   return true;
 }
 
-/* Whether the symbols of the executable include the function that calls `main` in Rust. A program that only links a Rust library lacks it. */
+/* Looks for the symbol of Rust's startup function, which calls `main`. A program that only links a Rust library lacks that symbol. */
 static bool is_rust_program(void) {
   static const char NAME[] = "lang_start_internal";
   int file = open("/proc/self/exe", O_RDONLY | O_CLOEXEC);
@@ -152,7 +152,7 @@ static bool is_rust_program(void) {
   return is_rust;
 }
 
-/* Writes the path of the executable, and the addresses of its calls. An async function is on the stack while it is polled. */
+/* Writes the path of the executable, and the call addresses on the stack. An async function is on the stack while it is polled. */
 static bool put_rust_stack(FILE *out) {
   static enum { UNKNOWN, RUST, OTHER } language;
   if (language == UNKNOWN) language = is_rust_program() ? RUST : OTHER;

@@ -1,8 +1,8 @@
 /**
  * The test commands: `test.ts LEVEL [arguments of vitest]`, where LEVEL is `test`, `ci` or `all` (see CONTRIBUTING.md).
- * Without arguments, `ci` and `all` also check types and format, and so does the first `--shard=1/N`. Every step runs whatever the others say, and the last
- * lines sum up. `all --oldest TIME` runs only the long tests whose last pass is oldest. `test` builds only if a selected file
- * may need `dist`.
+ * Without arguments, `ci` and `all` also check types and format, and so does `--shard=1/N`. Every step runs even if another fails,
+ * and the last lines sum up. `all --oldest TIME` runs only the long tests whose last pass is oldest. `test` builds only if a selected
+ * file may need `dist`.
  */
 import { existsSync, readFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';

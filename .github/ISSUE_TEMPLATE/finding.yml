@@ -1,5 +1,5 @@
 name: A missed or false finding
-description: Lightcone has passed a bug, or has reported something that is no bug.
+description: Lightcone missed a bug, or reported something that is not a bug.
 body:
   - type: markdown
     attributes:
@@ -17,7 +17,7 @@ body:
   - type: textarea
     id: expected
     attributes:
-      label: The bug, or why the finding is none
+      label: The missed bug, or why the finding is false
       description: Name the requests, the order of their statements, and the data that they leave. Say how you know, such as from production or a test.
     validations:
       required: true

@@ -18,7 +18,7 @@ jobs:
       fail-fast: false
       matrix:
         part: [test, ci 1/3, ci 2/3, ci 3/3]
-    # The tests need the packages of Debian 12, namespaces, and a temporary folder that is no overlay.
+    # The tests need Debian 12 packages, namespaces, and a temporary folder that is not on overlayfs.
     container:
       image: node:20-bookworm
       options: --init --privileged --volume /tmp

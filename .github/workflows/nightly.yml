@@ -1,4 +1,4 @@
-# Searches the zoo on real processes: each bug has to be found under its name, and each correct service has to pass.
+# Checks the zoo's test services as real processes: each bug must be reported under its expected name, and each correct service must pass.
 name: Nightly
 on:
   schedule:

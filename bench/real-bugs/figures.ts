@@ -77,7 +77,7 @@ function fixedFigure(rows: readonly Row[]): Figure {
   const failures = `${failing.length} failed${failing.length === 0 ? '' : ` (${namesOf(failing)})`}`;
   const open = `${rows.length - passing.length - failing.length} are unknown or did not run all seeds`;
   return {
-    metric: `fixed versions with a complete, passing search of ${SEEDS.fixed} seeds (an incomplete search is no false alarm)`,
+    metric: `fixed versions with a complete, passing search of ${SEEDS.fixed} seeds (an incomplete search is not a false alarm)`,
     value: passing.length,
     unit: 'versions',
     bar: `= ${rows.length}`,

@@ -1,4 +1,4 @@
-/** A lost update gets its two lines with the usual drivers of Go and Rust. The builds download their packages. */
+/** A lost update is reported with its two source lines, with common Go and Rust drivers. The builds download their packages. */
 import { describe, expect, it } from 'vitest';
 import { whyNoFence } from '../../src/services/real-runner/index.ts';
 import {
@@ -22,7 +22,7 @@ describe.skipIf(whyNoFence() !== null || !isInstalled('go'))('a lost update in G
     ['a batch of pgx in generated code', goService(PGX, GO_PGX), 'postgres'],
     ['GORM', goService('gorm.io/driver/mysql@v1.5.7 gorm.io/gorm@v1.31.2', GO_GORM), 'mysql'],
     ['trimmed paths in a position-independent program', goService('', GO_REDIS, '-trimpath -buildmode=pie'), 'redis'],
-  ])('has its lines with %s', async (_name, service, database) => {
+  ])('is reported with source lines when using %s', async (_name, service, database) => {
     expect(await searchCompiled(service, database)).toEqual({ lines: ['till.go:2', 'till.go:3'], notes: [] });
   });
 });
@@ -31,7 +31,7 @@ describe.skipIf(whyNoFence() !== null || !isInstalled('cargo'))('a lost update i
   it.each([
     ['sqlx', RUST_SQLX],
     ['Diesel', RUST_DIESEL],
-  ])('has its lines with %s', async (_name, service) => {
+  ])('is reported with source lines when using %s', async (_name, service) => {
     expect(await searchCompiled(service, 'postgres')).toEqual({ lines: ['till.rs:2', 'till.rs:3'], notes: [] });
   });
 

@@ -64,7 +64,7 @@ func (Stock) TableName() string { return "stock" }
 var db, _ = gorm.Open(mysql.Open("app@tcp(127.0.0.1:3306)/app"))`,
 };
 
-/** Without any driver: it sends inline commands to Redis. */
+/** A service that sends commands to Redis without a driver. */
 export const GO_REDIS = {
   'till.go': `package main; import "strconv"; func buy() {
   amount := call("GET stock")
@@ -129,7 +129,7 @@ use diesel::prelude::*;
 diesel::table! { stock (id) { id -> Integer, amount -> Integer, } }`,
 );
 
-/** Without any crate, like `GO_REDIS`. */
+/** A Rust service without dependencies, like `GO_REDIS`. */
 export const rustOnRedis = (flags: string): CompiledService => ({
   build: `rustc --edition 2021 ${flags} -o shop main.rs`,
   command: './shop',

@@ -50,7 +50,7 @@ describe.skipIf(whyNoFence() !== null)('a copy of a running service', { timeout:
     });
   });
 
-  it('is offered before the first guess, and replaces the definition of a failed `record`', async () => {
+  it('is suggested before the first start attempt, and replaces the definition of a failed `record`', async () => {
     const postgres = await startUsersPostgres();
     onTestFinished(() => postgres.close());
     const server = service(HANDLER).replace('.Pool)()', '.Pool)({ connectionString: process.env.SHOP })');
@@ -64,7 +64,7 @@ describe.skipIf(whyNoFence() !== null)('a copy of a running service', { timeout:
     const guessed = readFileSync(join(folder, 'lightcone/program.mjs'), 'utf8');
 
     const copied = await lightcone(folder, ['record', '--run', script, '--from', String(own.port)]);
-    expect(copied).toMatchObject({ code: 0, out: expect.stringMatching(/has never recorded.*Saved 1 operation/s) });
+    expect(copied).toMatchObject({ code: 0, out: expect.stringMatching(/has no recording.*Saved 1 operation/s) });
     expect(readFileSync(join(folder, '.lightcone/private/replaced-program-1.mjs'), 'utf8')).toBe(guessed);
   });
 

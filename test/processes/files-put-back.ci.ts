@@ -62,7 +62,7 @@ describe.skipIf(whyNoFence() !== null)('between experiments (needs the fence)', 
     expect((await runExperiments(onStart, "fs.writeSync(file, '1'); return {};")).answers).toEqual(fourTimes({}));
   });
 
-  it('the temporary folder of a restarted service neither forces a further restart, nor is it removed', async () => {
+  it('the temporary folder of a restarted service is kept, and does not force another restart', async () => {
     const server = `const fs = require('node:fs'); const folder = fs.mkdtempSync('work-');
 require('node:http').createServer((_, response) => response.end(String(fs.existsSync(folder)))).listen(process.env.PORT);`;
     const program = programIn(writeProject({ 'server.cjs': server }), { entry: './server.cjs', nodes: 1, operations: shop.operations });

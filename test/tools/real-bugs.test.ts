@@ -113,7 +113,7 @@ describe('the figures of the benchmark real-bugs', () => {
   it('do not count a fixed version that did not run, ran too few seeds or is unknown', () => {
     for (const fixed of [undefined, { ...passed, count: 199 }, { ...passed, verdict: 'unknown' as const }])
       expect(missedBars({ fixed })).toEqual([
-        'fixed versions with a complete, passing search of 200 seeds (an incomplete search is no false alarm)',
+        'fixed versions with a complete, passing search of 200 seeds (an incomplete search is not a false alarm)',
       ]);
   });
 

@@ -1,5 +1,5 @@
 name: Prepare the container
-description: Installs what `.ci/run` expects of its machine. The tests install their own servers.
+description: Installs the tools that `.ci/run` needs. The tests install their own servers.
 runs:
   using: composite
   steps:

@@ -25,6 +25,6 @@ export const labels: readonly Label[] = [
   {
     names: ['answer:completeRun+startRun', 'answer:completeRun+startRun:answer:write-run_states'],
     verdict: 'harmless',
-    reason: "The answer is read after the request's transaction, so it shows the run's current state, which the other request has set.",
+    reason: "The response is built after the request's transaction, so it shows the run's current state, which the other request has set.",
   },
 ];

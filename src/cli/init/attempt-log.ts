@@ -69,7 +69,7 @@ export async function withAttemptLog<T>(
   try {
     return await search({
       onAttempt(draft) {
-        if (hasStarted) io.err('The service starts, but Lightcone tries whether another definition works better.');
+        if (hasStarted) io.err('The service starts, but Lightcone checks whether another definition works better.');
         io.err(printable(redact(`Attempt ${tried.length + 1}: ${draft.start.command} (from ${draft.start.source})`)));
         print(describeChanges(draft, tried.at(-1)));
         tried.push(draft);
@@ -82,7 +82,7 @@ export async function withAttemptLog<T>(
         hasStarted = exploration.failure === null;
       },
       onRepeatedError(count) {
-        io.err(`${count} attempts have ended with the same error, so no further guess is tried.`);
+        io.err(`${count} attempts failed with the same error, so Lightcone stops trying other definitions.`);
       },
       onBest(draft) {
         best = draft;
@@ -93,7 +93,8 @@ export async function withAttemptLog<T>(
     if (next !== null)
       io.breathe(
         () =>
-          `${DEFINITION} has the draft that got furthest. Correct it and run \`${next}\`, delete it to try anew, or run \`${PROGRAM} record --from PORT\``,
+          `${DEFINITION} has the draft that got furthest. Correct it and run \`${next}\`, delete it to start over, ` +
+          `or run \`${PROGRAM} record --from PORT\``,
       );
     throw error;
   }

@@ -1,4 +1,4 @@
-/** It changes the working directory, and so it needs its own process. */
+/** These tests change the working directory, so they need their own process. */
 import assert from 'node:assert/strict';
 import { afterEach, expect, it } from 'vitest';
 import { type Exploration, findBackendStart, firstBackendDraft, readBackend } from '../../services/project-reader/index.ts';
@@ -27,11 +27,11 @@ async function countAttempts(errorOf: (attempt: number) => string): Promise<numb
   return attempts;
 }
 
-it('the third attempt with the same error ends the guessing, although the times in the error differ', async () => {
+it('findBackendStart stops after three attempts with the same error, ignoring timestamps', async () => {
   expect(await countAttempts((attempt) => `Error: no licence at 10:0${attempt}`)).toBe(3);
 });
 
-it('the guessing goes on while each error is new', async () => {
+it('findBackendStart keeps trying while each error is new', async () => {
   expect(await countAttempts((attempt) => `Error: ${'x'.repeat(attempt)}`)).toBeGreaterThan(3);
 });
 

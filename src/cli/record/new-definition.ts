@@ -111,7 +111,7 @@ export async function writeDefinition(args: Arguments, io: Io, copy: MadeCopy | 
   const isFenced = !args.has('no-fence');
   const offer = copy === null && isFenced ? offerRunningServer() : undefined;
   if (offer !== undefined)
-    io.out(`${offer}\nTo take that way, press Ctrl-C. Meanwhile, Lightcone tries to start the project from its files.`);
+    io.out(`${offer}\nTo do that, press Ctrl-C first. Meanwhile, Lightcone tries to start the project from its files.`);
   const found = findBackend(args);
   const { backend, project } = copy === null ? found : { backend: onCopy(found.backend, copy), project: null };
   if (backend.missingBuild !== undefined)
@@ -152,7 +152,7 @@ export async function writeDefinition(args: Arguments, io: Io, copy: MadeCopy | 
           ? []
           : ['The database has no tables. Name your migrations in `setup`, or go through the installer while you record.']),
         ...(copy === null && (failure !== null || !hasTables)
-          ? [offer ?? `A shorter way is to start your application as usual, and to run \`${PROGRAM} record --from PORT\`.`]
+          ? [offer ?? `It is quicker to start your application as usual, and then run \`${PROGRAM} record --from PORT\`.`]
           : []),
         '',
       ].join('\n'),

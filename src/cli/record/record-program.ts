@@ -44,7 +44,7 @@ import { type NewDefinition, writeDefinition } from './new-definition.ts';
 import { digestOfCommand, recordAtProxy } from './record-at-proxy.ts';
 import { recordAsJson } from './record-json.ts';
 import { recordTestsOrClient } from './record-tests.ts';
-import { isDefinitionUnused, moveDefinitionAway, offerRunningServer } from './unused-definition.ts';
+import { isDefinitionUnused, moveDefinitionToBackup, offerRunningServer } from './unused-definition.ts';
 
 const BACKUP_FOLDER = '.lightcone/recordings';
 
@@ -149,7 +149,7 @@ async function defineAndRecord(args: Arguments, io: Io, onSaved?: RecordJob['onS
   try {
     const isNew = isMissing || (args.has('from') && isDefault && isDefinitionUnused());
     const copy = args.has('from') ? await makeCopy(isNew ? null : file, args, io) : null;
-    if (isNew && !isMissing) moveDefinitionAway(io);
+    if (isNew && !isMissing) moveDefinitionToBackup(io);
     const written = isNew ? await writeDefinition(args, io, copy) : null;
     const job = { ...(await createJob(file, args, io)), onSaved };
     ({ redact } = job);

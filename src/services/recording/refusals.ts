@@ -53,7 +53,7 @@ function isFilled(value: unknown, depth = 0): boolean {
 /** Whether the result is an envelope with an error number, as in `{ errno: 501, errmsg }` or `{ code: 401, msg }`. */
 function hasErrorNumber({ errno, errcode, code, errmsg, msg, message }: { readonly [field: string]: unknown }): boolean {
   if (typeof (errmsg ?? msg ?? message) !== 'string') return false;
-  // A `code` of success may be 0, 1, 200 or 20000, so only the error statuses of HTTP count.
+  // On success, `code` may be 0, 1, 200 or 20000, so only HTTP error statuses count as errors.
   return [errno, errcode].some((each) => typeof each === 'number' && each !== 0) || (typeof code === 'number' && code >= 400 && code < 600);
 }
 

@@ -128,7 +128,7 @@ describe('the decoders', () => {
     ]);
   });
 
-  it('count the rows of a read that the client has limited, but not those of such a write', () => {
+  it('report a row count for a read with a client-side row limit, but not for a write with that limit', () => {
     const limited = (sql: string): Turn => [
       join(message('P', `\0${sql}\0`, int(2, 0)), bind('', 7), message('E', '\0', int(4, 1)), sync),
       join(message('1'), message('2'), message('D', int(2, 1), sized(int(8, 300))), message('s'), ready),

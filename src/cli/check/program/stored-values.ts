@@ -31,11 +31,11 @@ const KEY = /(?<= (?:row|document) )(?:"(?:[^"\\]|\\.)*"|\d+|\((?:[^()"]|"(?:[^"
 /** A small number is a harmless id. */
 const VALUE_IN_KEY = /"(?:[^"\\]|\\.)*"|\d{10,}|^(?!\d+$|[("]).+/g;
 
-/** Hiding a harmless value costs little here, so any name with a word such as `key` counts. */
+/** Hiding a harmless value costs little here, so any name with a word such as `key` is treated as a credential. */
 const mayBeCredential = (name: string): boolean =>
   isSecretName(name) || name.split(/[._]|(?<=[a-z])(?=[A-Z])/).some((word) => /^(keys?|salt|seed|signing|private)$/i.test(word));
 
-/** A list or an object may be nested or cut off, so the rest of its line is hidden with it. */
+/** Redacts a credential whose value is a list or an object. The value may be nested or truncated, so the rest of the line goes too. */
 function hideList(line: string): string {
   const field = [...line.matchAll(FIELD_WITH_LIST)].find(
     ({ 0: head, 1: name = '', index }) => mayBeCredential(name) && !line.startsWith('[redacted]', index + head.length),

@@ -11,9 +11,9 @@ const CONDITIONAL_READ = /getenv\([^)\n]*\)[^?\n]{0,20}\?.*/g;
 const PLACEHOLDER_OF_SPRING = /\$\{([A-Z][A-Z0-9_]+)\}/g;
 /** A field of pydantic's settings is read from the variable of that name, in any case. */
 const FIELD_OF_PYDANTIC = /^ {4}(\w+): [\w.[\]]+$/gm;
-const CLASS_OF_SETTINGS = /^class \w+\(BaseSettings\):.*(?:\r?\n(?!\S).*)*/gm;
-/** They belong to the machine or its CI, and a made-up value would break the start. */
-const OF_SYSTEM =
+const SETTINGS_CLASS = /^class \w+\(BaseSettings\):.*(?:\r?\n(?!\S).*)*/gm;
+/** Variables that the system or CI sets. A made-up value would keep the service from starting. */
+const SYSTEM_VARIABLE =
   /^(PATH|HOME|USER|SHELL|PWD|LANG|TERM|TZ|TMPDIR|PYTHONPATH|JAVA_HOME|(HTTPS?|ALL|NO)_PROXY|CI|(CI|CARGO)_\w+|GITHUB_(SHA|REF\w*))$/;
 
 export function findBackendVariables(folder: string): SourceVariables {
@@ -27,9 +27,9 @@ export function findBackendVariables(folder: string): SourceVariables {
     if (!/(^|\/)config\/\w+\.php$/i.test(path))
       for (const [, name = ''] of text.replace(CONDITIONAL_READ, '').matchAll(isSpring ? PLACEHOLDER_OF_SPRING : READ))
         withoutDefault.add(name);
-    for (const [settings] of text.matchAll(CLASS_OF_SETTINGS))
+    for (const [settings] of text.matchAll(SETTINGS_CLASS))
       for (const [, name = ''] of settings.matchAll(FIELD_OF_PYDANTIC)) withoutDefault.add(name.toUpperCase());
   }
-  for (const names of [withoutDefault, possible]) for (const name of names) if (OF_SYSTEM.test(name)) names.delete(name);
+  for (const names of [withoutDefault, possible]) for (const name of names) if (SYSTEM_VARIABLE.test(name)) names.delete(name);
   return { withoutDefault, possible: new Set([...possible, ...withoutDefault]) };
 }

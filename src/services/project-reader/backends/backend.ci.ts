@@ -339,7 +339,7 @@ it('Spring Boot with several modules runs its largest jar', () => {
   expect(read({ ...MODULES, ...jars })).toMatchObject({ command: 'SERVER_PORT=$PORT java -jar web/target/web.jar', databases: ['mysql'] });
 });
 
-it('Spring Boot leaves its embedded database by variables, and not by the profile of a deployment', () => {
+it("Spring Boot's embedded database is overridden with variables, not with a deployment profile", () => {
   const { env } = read({
     ...spring('postgresql com.h2database'),
     'src/main/resources/application.yml': 'url: jdbc:h2:mem:a\ndriver-class-name: org.h2.Driver',
@@ -350,19 +350,19 @@ it('Spring Boot leaves its embedded database by variables, and not by the profil
   expect(env.SPRING_PROFILES_ACTIVE).toBe('local');
 });
 
-it("only the fields of pydantic's settings are variables, and PATH is never among them", () => {
+it('only the fields of a pydantic BaseSettings class count as variables, and PATH is excluded', () => {
   const settings = 'class Settings(BaseSettings):\n    token: str\n\n    path: str\nclass Upload(BaseModel):\n    title: str\n';
   enterProject(null, Object.entries({ ...DJANGO, 'shop/config.py': settings }));
   expect([...(readBackend()?.source.withoutDefault ?? [])]).toEqual(['TOKEN']);
 });
 
-it('an application among the scripts of a project comes after its product', () => {
+it('an application in `scripts/` ranks below the main application', () => {
   const app = 'from fastapi import FastAPI\napp = FastAPI()';
   const { command } = read({ 'requirements.txt': 'fastapi', 'scripts/server.py': app, 'shop/api/routes.py': app });
   expect(command).toContain('shop.api.routes:app');
 });
 
-it('an SQL file that includes the others is the schema, also if the includes form a cycle', () => {
+it('an SQL file that includes the others is the schema, even if the includes form a cycle', () => {
   enterProject(null, [
     ['Procfile', 'web: sh'],
     ['tables/all.sql', '\\ir books.sql\n\\i tables/shelves.sql\n\\ir all.sql\n'],
@@ -372,7 +372,7 @@ it('an SQL file that includes the others is the schema, also if the includes for
   expect(readBackend()?.schemas).toMatchObject([{ path: 'tables/all.sql' }]);
 });
 
-it('an existing SQLite file decides for a product with several engines', () => {
+it('a project that supports several databases uses SQLite if an SQLite file exists', () => {
   const files = { 'index.php': "<?php new PDO('pgsql:'); new PDO('mysql:');", 'data/board.sqlite': 'SQLite format 3\0'.padEnd(8192, '\0') };
   expect(read(files)).toMatchObject({ databases: [], sqlite: { file: 'data/board.sqlite' } });
 });

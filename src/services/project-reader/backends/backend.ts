@@ -49,7 +49,7 @@ export interface BackendStart extends Pick<DeclaredCommand, 'hasWorkers'> {
 }
 
 export interface Backend extends Migrations, Pick<Stack, 'name' | 'install' | 'missingBuild'> {
-  /** The command that builds the project or its front end, if its files have one. */
+  /** The command that builds the project or its front end, if the project declares such a command. */
   readonly build: string | undefined;
   /** Where its commands run. */
   readonly folder: string;
@@ -189,9 +189,10 @@ function embeddedOf({ variables }: Place, { embedded, env = {} }: Stack): Embedd
 
 function sqliteOf({ folder, folders, variables }: Place, { embedded, databases, defaultsToSqlite }: Stack): Backend['sqlite'] {
   const ownFiles = findOwnSqliteFiles(folders, variables);
-  // A product with several engines and no setting for a server has made that file itself.
-  const hasChoice = databases.filter(takesSql).length > 1;
-  const isDefault = (defaultsToSqlite || hasChoice || /^(sqlite|file:)/.test(variables.DATABASE_URL ?? '')) && !namesServer(variables);
+  // If a project supports several SQL databases and configures no server, an existing SQLite file is its database.
+  const supportsSeveralDatabases = databases.filter(takesSql).length > 1;
+  const isDefault =
+    (defaultsToSqlite || supportsSeveralDatabases || /^(sqlite|file:)/.test(variables.DATABASE_URL ?? '')) && !namesServer(variables);
   const isChosen =
     (embedded?.name === 'SQLite' && (embedded.isCertain || !hasMainDatabase(databases))) || (isDefault && ownFiles.length > 0);
   const sources = isChosen ? filesBelow(folder, /\.(py|rb|php|go|[cm]?[jt]s)$/).map((path) => textIn(folder, path)) : [];

@@ -93,7 +93,7 @@ export function findDeployedWorkers(folder: string, { programOf, adapt = (comman
     .flatMap(({ main, isKnownServer }) => (main === null || isKnownServer || !isInstalled(folder, adapt(main)) ? [] : adapt(main)));
 }
 
-/** Looks at the scripts of the folder and of its front end, and then at the Makefile. */
+/** Looks for a `build` script in the package.json of the folder or its front end, and then for a `build` target in the Makefile. */
 export function findBuildCommand(folder: string): string | undefined {
   const home = ['.', 'frontend', 'web', 'ui', 'client'].find((each) => readPackage(posix.join(folder, each)).scripts?.build !== undefined);
   if (home !== undefined) return home === '.' ? 'npm run build' : `npm run build --prefix ${home}`;

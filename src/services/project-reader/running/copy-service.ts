@@ -52,7 +52,7 @@ export interface CopiedService {
 const MOST_STARTS = 24;
 /** Services often connect to all their servers at once. */
 const GATHERING_MS = 300;
-/** The original may keep a lease in its database, which then comes along with the copy. */
+/** Matches errors about a held lock or lease. The original service may store a lease in its database, and the copy inherits it. */
 const HELD_LEASE = /(already|another).*\b(instance|process)\b|\b(lock|lease)\b.*\b(held|acquire)|acquire.*\b(lock|lease)\b/i;
 const LEASE_WAIT_MS = 30_000;
 const MOST_LEASE_WAITS = 2;
@@ -101,7 +101,7 @@ class ServiceCopier {
       onServer: (kind, place) => this.#note(`${kind} at ${describePlace(place)}`, () => draft.addPlace(kind, place)),
       onSource: (source) => this.#noteSource(source),
     });
-    // The settings name these running servers, so no start has to be spent on finding them.
+    // The settings already name these running servers, so no trial start is needed to discover them.
     for (const { kind, place } of named.sources)
       if ('port' in place && service.otherPorts.includes(place.port) && !this.#givenKinds.includes(kind)) draft.addPlace(kind, place);
     for (const kind of service.peerPorts.flatMap((port) => kindAtPort(port) ?? [])) draft.changeServer(kind, {});
@@ -212,7 +212,7 @@ class ServiceCopier {
       const mayWait = waits < MOST_LEASE_WAITS && this.#hasDatabase && result.failure?.node === 'web-1';
       if (mayWait && result.failure && HELD_LEASE.test(withPrintedError(result.failure).printed ?? '')) {
         waits++;
-        this.#options.onStep("waiting until the original's lock in the copied database expires");
+        this.#options.onStep("waiting for the original service's lock to expire in the copied database");
         await sleep(LEASE_WAIT_MS, undefined, { signal: this.#options.signal }).catch(() => this.#options.signal.throwIfAborted());
         continue;
       }

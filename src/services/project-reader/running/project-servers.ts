@@ -1,9 +1,9 @@
-/** Finds the servers that were started in the working directory, so that `record` can offer to copy one. */
+/** Finds the servers that were started in the working directory, so that `record` can suggest `--from PORT`. */
 import { kindAtPort } from '../../stores/index.ts';
 import { ancestryOf, type ListedProcess, readLink, readProcessTable } from './process-table.ts';
 import { DATABASE_SERVER } from './running-service.ts';
 
-/** Editors, debuggers and build daemons listen on ports from here on. */
+/** Editors, debuggers and build daemons listen on this port or higher. */
 const FIRST_EPHEMERAL_PORT = 32_768;
 
 /** Returns the lowest port of each server. If some servers are connected to a database, the others are left out as front ends. */

@@ -65,10 +65,11 @@ function withoutReloader(words: readonly string[]): readonly string[] {
   const [, option] = WITHOUT_RELOADER.find(([server]) => server.test(line)) ?? [];
   // After the name of a script, `--watch` may have a value.
   const isOfRuntime = (i: number): boolean => words.slice(1, i).every((word) => /^(-|run$)/.test(word));
-  const isOfReloadOption = (i: number): boolean =>
+  const isPartOfReloadOption = (i: number): boolean =>
     words.slice(Math.max(0, i - 1), i + 1).some((word) => /^--reload-(dir|include|exclude)$/.test(word));
   const kept = words.filter(
-    (word, i) => word !== option && !isOfReloadOption(i) && !RELOAD_OPTION.test(word) && !(/^--(watch|hot)$/.test(word) && isOfRuntime(i)),
+    (word, i) =>
+      word !== option && !isPartOfReloadOption(i) && !RELOAD_OPTION.test(word) && !(/^--(watch|hot)$/.test(word) && isOfRuntime(i)),
   );
   return option === undefined ? kept : [...kept, option];
 }

@@ -43,7 +43,7 @@ const MOST_SAME_ERRORS = 3;
 /** What shells, Python, Node.js, Bundler, Composer, Go, Maven and Gradle say if something is not installed. */
 const NOT_INSTALLED =
   /: (command )?not found|No module named|Couldn't import Django|Cannot find (module|package)|GemNotFound|Could not find .* in (locally installed gems|any of the sources)|cannot load such file|vendor\/autoload\.php|GOPROXY=off|missing go\.sum entry|offline mode|UnknownHostException|(wget|curl): Failed to fetch/;
-/** What Node.js, Java, `go:embed` and the asset helpers of frameworks say if the output of a build is missing. */
+/** The errors that Node.js, Java, `go:embed` and frameworks' asset helpers print if build output is missing. */
 const NOT_BUILT =
   /(Cannot find module|ENOENT|No such file or directory)(?!.*node_modules).*[/'"](dist|build|out|\.output)[/'"]|Unable to access jarfile|pattern \S+: (no matching files|cannot embed)|Vite manifest not found/;
 
@@ -116,16 +116,16 @@ function useAnotherEnvFile({ draft, project }: BackendCase): readonly Repair<Bac
   return others.map((choice) => ({ draft: withStart(firstBackendDraft(project, choice), draft.start), keptAfter: 'next-phase' }));
 }
 
-/** Those that answer the error come before the guesses. No variable installs a dependency, or builds the project. */
+/** Lists repairs that address the error before guesses. Variables are not tried for a missing dependency or build. */
 function repairsOf(failed: BackendCase): readonly Repair<BackendDraft>[] {
   const { draft, failure, project } = failed;
   if ('path' in (stepsOf(draft)[failure.step ?? -1] ?? {}))
     return project.isFixed ? [] : [...changeSetup(failed), ...leaveOutSqlFile(failed)];
   const answers = [useOneInstance, setNamedVariables, useAnotherDatabase, changeSetup, leaveOutWorker, replaceQuotedValues, useAnySchema];
-  // A guess at a step repeats the migrations before it, so variables are guessed only if the error hints at a key.
+  // Retrying a setup step reruns the earlier migrations, so variables are guessed only if the error mentions a key or secret.
   const mayLackKey = failure.step === undefined || /key|token|secret|credential/i.test(failure.printed ?? '');
   const blankOrStep = mayLackKey ? [fillBlankVariables, leaveOutStep] : [leaveOutStep];
-  // A repeated error ends the search, so the other commands must not use up all guesses.
+  // A repeated error ends the search, so try only one other start command before the other kinds of repair.
   const useNextStart = (each: BackendCase): readonly Repair<BackendDraft>[] => useAnotherStart(each).slice(0, 1);
   const guesses = [useNextStart, ...blankOrStep, useAnotherStart, useOwnSettings, replaceSuspectValues, useAnotherEnvFile];
   const repairs =
@@ -172,11 +172,11 @@ export interface AttemptListener {
   onResult(exploration: Exploration): void;
   /** Gets each draft that has got further than all before it. */
   onBest(draft: BackendDraft): void;
-  /** The search ends, because `count` attempts have failed with the same error. */
+  /** Called when the search stops because `count` attempts have failed with the same error. */
   onRepeatedError(count: number): void;
 }
 
-/** Leaves out the numbers, because logs hold times and process ids. */
+/** Returns a key for comparing errors. Numbers are masked, because logs contain timestamps and process ids. */
 const errorOf = (failure: Failure): string => `${failure.step} ${firstLine(withPrintedError(failure)).replace(/\d+/g, '0')}`;
 
 /** Returns the attempt that got furthest. */

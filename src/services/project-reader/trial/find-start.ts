@@ -22,7 +22,7 @@ export interface StartSearch {
 /** How the drafts of one runner are tried and changed. */
 interface Strategy<D extends BaseDraft> {
   readonly mostAttempts: number;
-  /** Is asked before each further repair of a failure. */
+  /** Called before each repair. Returns true to stop repairing this failure. */
   givesUpOn?(failure: Failure): boolean;
   fieldsOf(draft: D): Fields;
   tryDraft(draft: D): Promise<Exploration>;

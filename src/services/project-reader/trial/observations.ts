@@ -57,7 +57,7 @@ export function withObservations(draft: BackendDraft, exploration: Exploration, 
   const mayUseSqlite = backend.embedded !== undefined || backend.name === 'PHP' || !draft.databases.some(hasRows);
   if (files.length > 0 && !files.includes(draft.sqlite?.file ?? '') && mayUseSqlite && !wantsServer && !backend.isFixed)
     return onSqlite(changed, backend, files[0]);
-  // The database's name is not what stops a second instance or a superuser, and a further attempt repeats all migrations.
+  // Another database name cannot fix a failed second instance or `createsuperuser`, and each attempt reruns all migrations.
   const isPastSchema = failure?.node === 'web-2' || /createsuperuser/.test(failure?.message.split('\n', 1)[0] ?? '');
   return isPastSchema || (failure ?? pageFailureOf(exploration)) === null ? changed : withDatabaseName(changed, exploration);
 }

@@ -15,7 +15,7 @@ const TOOL_FILES = [
   '\\.npm/_(cacache|logs)',
   '\\.cache/go-build',
   'hsperfdata_[^/]+',
-  // The metrics of Prometheus' client for Python, with the id of their process.
+  // The metrics files of the Prometheus client for Python, named by process id.
   '(counter|gauge_[a-z]+|histogram|summary)_\\d+\\.db',
   'tmp/cache/(bootsnap[^/]*|assets)',
   'storage/framework/views',

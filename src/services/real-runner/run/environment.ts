@@ -5,7 +5,7 @@ import { type Authority, TRUST_STORE_PASSWORD } from '../network/certificates.ts
 import type { Endpoint, Variables } from '../program.ts';
 
 const CERTIFICATE_VARIABLES = ['SSL_CERT_FILE', 'NODE_EXTRA_CA_CERTS', 'REQUESTS_CA_BUNDLE', 'CURL_CA_BUNDLE', 'AWS_CA_BUNDLE'];
-/** A JVM lives here too briefly for its optimizing compiler to pay off. Its file of counters in /tmp would force further restarts. */
+/** Turns off the optimizing JIT, which does not pay off in short runs, and the hsperfdata file in /tmp, which would force restarts. */
 const QUICK_JAVA_START = '-XX:TieredStopAtLevel=1 -XX:-UsePerfData';
 
 export interface TrustFiles {
@@ -43,7 +43,7 @@ export function withOutsideCalls(env: Variables, { certificate, javaStore }: Tru
       https_proxy: proxyUrl,
       NODE_USE_ENV_PROXY: '1',
     }),
-    // The service's own options come later, and so win.
+    // The service's own options come after QUICK_JAVA_START, so they override it.
     JAVA_TOOL_OPTIONS: [QUICK_JAVA_START, env.JAVA_TOOL_OPTIONS ?? [], javaOptions].flat().join(' '),
   };
 }

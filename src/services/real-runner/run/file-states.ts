@@ -19,8 +19,8 @@ export class FileStates {
   /** How many restarts have made new files. The running processes may need these, and earlier snapshots lack them. */
   startsWithNewFiles = 0;
   readonly #deployment: Deployment;
-  /** The temporary folders that the running processes made as they restarted, as Tomcat does. Restores spare them. */
-  readonly #foldersOfStarts = new Set<string>();
+  /** Temporary folders that the running processes created on restart, as Tomcat does. Restoring a snapshot keeps these folders. */
+  readonly #startupFolders = new Set<string>();
   /** `startsWithNewFiles` when the state after `prepare` was saved. */
   #startsBeforeFirst = 0;
   /** The latest changes, if no process held them. A restore follows each review, and need not read all memory maps again. */
@@ -33,7 +33,7 @@ export class FileStates {
   async changesSince(name: SnapshotName): Promise<readonly FileChange[]> {
     const { restoredFiles } = this.#deployment.sqlite;
     const changes = await this.#deployment.files.ask({ do: 'compare', name });
-    return changes.filter(({ path, isNew }) => !restoredFiles.includes(path) && !(isNew && this.#foldersOfStarts.has(path)));
+    return changes.filter(({ path, isNew }) => !restoredFiles.includes(path) && !(isNew && this.#startupFolders.has(path)));
   }
 
   /** The snapshot also becomes the checkpoint. `kept` lists the numbered snapshots that are still needed. */
@@ -49,7 +49,7 @@ export class FileStates {
     const changes = await this.changesSince('checkpoint');
     const withoutFolders = changes.filter(({ kind }) => kind !== 'folder');
     if (this.findNewEntry(withoutFolders) !== undefined) this.startsWithNewFiles++;
-    else for (const { path, kind, isNew } of changes) if (kind === 'folder' && isNew) this.#foldersOfStarts.add(path);
+    else for (const { path, kind, isNew } of changes) if (kind === 'folder' && isNew) this.#startupFolders.add(path);
     await this.save(name);
   }
 
@@ -104,11 +104,11 @@ export class FileStates {
       running.length === 0 ? ['/'] : everyInstance.flatMap(({ isUp, dataFolder }) => (isUp ? [] : toBytePath(dataFolder)));
     const isBeforeStart = name === 'original' || name === 'after-setup';
     if (isBeforeStart) for (const path of this.caches.keys()) this.caches.set(path, null);
-    if (running.length === 0) this.#foldersOfStarts.clear();
+    if (running.length === 0) this.#startupFolders.clear();
     for (let tries = 1; tries <= MOST_TRIES; tries++) {
       const spared = isBeforeStart
         ? []
-        : [...this.caches.keys(), ...this.#foldersOfStarts, ...this.#findHeldFiles(await this.changesSince(name), running)];
+        : [...this.caches.keys(), ...this.#startupFolders, ...this.#findHeldFiles(await this.changesSince(name), running)];
       this.#unheldChanges = null;
       try {
         const options = { spared, excluded: sqlite.restoredFiles, idleFolders, followsComparison: !isBeforeStart };

@@ -137,11 +137,11 @@ export class Instance implements TappedInstance, HttpTarget {
     const port = [...this.takenPorts].find((each) => new RegExp(`((?<!\\d\\d):|port )${each}\\b(?!:\\d)`, 'i').test(clashes.join()));
     const advice =
       clashes.length > 0 ? 'name the `port` that it listens on' : 'correct its command, or add what it lacks to `env` or `setup`';
-    const ofSecond = this.name.endsWith('-2') ? ' If only one instance can run, set `nodes: 1`.' : '';
+    const singleNodeHint = this.name.endsWith('-2') ? ' If only one instance can run, set `nodes: 1`.' : '';
     const refused = (await findRefusals([this], lines.join('\n'))).map((each) => `\n${describeRefusal(each)}`).join('');
     throw new LightconeError(
       'LC_USAGE',
-      `${this.name} does not start: ${problem}; ${advice}.${ofSecond}${refused}${describeOutput(lines)}`,
+      `${this.name} does not start: ${problem}; ${advice}.${singleNodeHint}${refused}${describeOutput(lines)}`,
       {
         node: this.name,
         ...(port !== undefined && { port }),

@@ -1,8 +1,8 @@
 /**
- * Finds the stack of the goroutine that waits for the answer on a connection. Go calls the kernel directly, so no preload can note it.
+ * Finds the stack of the goroutine that waits for a response on a connection. Go makes raw syscalls, which bypass LD_PRELOAD.
  *
- * 1. The kernel lists, for each epoll descriptor, the sockets and the word that the process has attached to each.
- * 2. In Go, that word points to a `pollDesc`, which points to the goroutine that waits to read.
+ * 1. The kernel lists, for each epoll descriptor, the watched sockets and the 64-bit user data of each.
+ * 2. In Go, that user data points to a `pollDesc`, which points to the goroutine that waits to read.
  * 3. The frame pointers of that goroutine lead to its return addresses.
  *
  * Each pointer is checked before it is used, so an unknown version of Go gets no lines instead of wrong lines.
@@ -22,14 +22,14 @@ const MOST_FRAMES = 200;
 const LONGEST_WAIT_MS = 1000;
 const WRITABLE_MAPPING = /^([\da-f]+)-([\da-f]+) rw-p \S+ \S+ \S+ +(\/.*)$/gm;
 const WATCHED_SOCKET = /^tfd: +(\d+) .* data: +([\da-f]+) .* ino:([\da-f]+)/gm;
-/** How the versions of Go pack a `pollDesc` into a word: its distance from the word's low end, and the bits of its alignment. */
+/** How Go versions pack a `pollDesc` pointer into epoll's user data: the left shift, and the number of alignment bits. */
 const PACKINGS = [
   [15n, 9n],
   [16n, 9n],
   [16n, 3n],
   [0n, 0n],
 ] as const;
-/** Word indexes in a `pollDesc`, and in a goroutine. The saved frame pointer is the last of its words that points into the stack. */
+/** Word indexes in a `pollDesc`, and in a goroutine. The saved frame pointer is the goroutine's last word that points into its stack. */
 const POLL = { fd: 1, size: 6 };
 const GOROUTINE = { pc: 8, self: 9, size: 14 };
 const LIBRARY = /@v\d|(^|\/)vendor\//;
@@ -37,7 +37,7 @@ const LIBRARY = /@v\d|(^|\/)vendor\//;
 const GENERATED = /^\/\/ Code generated .* DO NOT EDIT\.$/m;
 
 interface GoProcess {
-  /** In /proc. */
+  /** The process's folder in /proc. */
   readonly folder: string;
   readonly memory: ProcessMemory;
   readonly tables: GoTables;
@@ -108,7 +108,7 @@ export class GoStacks {
     for (const each of processes) {
       const [descriptor] = inodes.flatMap((inode) => findPollDescriptor(each, inode) ?? []);
       if (descriptor === undefined) continue;
-      // The goroutine has only just sent its request, and may not wait yet.
+      // The goroutine has only just sent its request, and may not be blocked yet.
       const read = (): readonly number[] | undefined => readWaitingStack(each.memory, descriptor);
       const addresses = waitBlocking(() => read() ?? (this.#view.busyThreads().length > 0 ? undefined : (read() ?? [])), LONGEST_WAIT_MS);
       return attempt(() => this.#ownPositionsOf(each, addresses ?? [])) ?? [];
@@ -118,7 +118,7 @@ export class GoStacks {
 
   #ownPositionsOf({ folder, tables }: GoProcess, addresses: readonly number[]): readonly Position[] {
     const positions = addresses.flatMap((address) => tables.positionsOf(address));
-    // A waiting goroutine is in `runtime/proc.go`.
+    // A blocked goroutine's top frame is in `runtime/proc.go`, which locates the standard library.
     const standardLibrary = `${dirname(dirname(positions[0]?.path ?? ''))}/`;
     const findOwnFile = (path: string): string | null => {
       if ((isAbsolute(path) && path.startsWith(standardLibrary)) || LIBRARY.test(path)) return null;

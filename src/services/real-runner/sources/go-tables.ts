@@ -91,7 +91,7 @@ export class GoTables {
     return call.readUInt32LE(INLINE.parent);
   }
 
-  /** Looks an offset up in one of a function's tables, which are pairs of varints: a change of the value, and a length of code. */
+  /** Looks up a code offset in a function's pc-value table, which holds pairs of varints: a value delta and a pc delta. */
   #valueAt(header: Buffer, field: number, offset: number): number {
     const { values } = this.#tables;
     let at = header.readUInt32LE(field);

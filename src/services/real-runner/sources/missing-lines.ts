@@ -40,8 +40,8 @@ export function explainMissingLines(instances: readonly Instance[], services: re
   const [file] = instances.flatMap(({ sources }) => sources.unmappedFile ?? []);
   if (file !== undefined)
     return adviseOnSourceMaps(services)[0] ?? `Source lines are missing, because ${file} has no source map. Build it with source maps.`;
-  const problemOfRust = instances.find(({ sources }) => sources.rustProblem !== undefined)?.sources.rustProblem;
-  if (problemOfRust !== undefined) return `Source lines are missing, because ${problemOfRust}.`;
+  const rustProblem = instances.find(({ sources }) => sources.rustProblem !== undefined)?.sources.rustProblem;
+  if (rustProblem !== undefined) return `Source lines are missing, because ${rustProblem}.`;
   // Without `machine.view` (as with --no-fence), the loaded runtimes are unknown, so assume that the service needs the C library.
   const problem = instances.find(
     ({ sources, machine }) => sources.libraryProblem !== null && machine.view?.hasLoaded(/\/(lib)?(php|ruby|jvm)[^/]*$/m) !== false,

@@ -38,12 +38,12 @@ export class NativeStacks {
   /** For each searched folder, its source files by their names. */
   readonly #javaSources = new Map<string, ReadonlyMap<string, readonly string[]>>();
   readonly #packages = new Map<string, string>();
-  /** By the paths of the executables. */
+  /** Keyed by executable path. */
   readonly #rustLines = new Map<string, RustLines>();
   readonly #ownFolder: string;
   readonly #filesRoot: string;
 
-  /** `filesRoot` leads to the files of the instance, among them an executable that `setup` has built. */
+  /** `filesRoot` is the path prefix of the instance's files, which may include an executable that `setup` has built. */
   constructor(ownFolder: string, filesRoot: string) {
     this.#ownFolder = ownFolder;
     this.#filesRoot = filesRoot;

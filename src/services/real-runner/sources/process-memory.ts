@@ -1,4 +1,4 @@
-/** Reads the memory of a running 64-bit process. The kernel allows that to the ancestors of the process, without stopping it. */
+/** Reads the memory of a running 64-bit process without stopping it. The kernel permits this for the process's ancestors. */
 import { closeSync, openSync, readSync } from 'node:fs';
 import { attempt } from '../../../base/node/attempt.ts';
 
@@ -7,7 +7,7 @@ export const WORD = 8;
 export class ProcessMemory {
   readonly #file: number;
 
-  /** `folder` is that of the process in /proc. Throws if the process has ended or may not be read. */
+  /** `folder` is the process's folder in /proc. Throws if the process has ended or may not be read. */
   constructor(folder: string) {
     this.#file = openSync(`${folder}/mem`, 'r');
   }

@@ -5,7 +5,7 @@ import type { Position } from '../../experiments/index.ts';
 import { waitBlocking } from './blocking-wait.ts';
 
 const LONGEST_WAIT_MS = 20_000;
-/** Each address is echoed on a line, which is followed by its position and those of the calls that have inlined it. */
+/** `addr2line` echoes each address on a line, then prints its source position and the call sites where the code was inlined. */
 const ANSWER = /^(0x[\da-f]+)\n((?:(?!0x).*\n)+)/gm;
 const POSITION = /^(\/.*):([1-9]\d*)(?: \(.*\))?$/gm;
 /** Registry and git dependencies, the standard library, vendored crates, and the output of build scripts. */
@@ -16,7 +16,7 @@ export class RustLines {
   readonly #answerFile: string;
   /** The project's own positions, for each address that was looked up. */
   readonly #known = new Map<number, readonly Position[]>();
-  /** It stays between lookups, because loading the debug information takes up to seconds. */
+  /** `addr2line` keeps running between lookups, because loading the debug information can take seconds. */
   #tool: ChildProcess | null = null;
   #hasFailed = false;
 
@@ -63,12 +63,12 @@ export class RustLines {
     const output = openSync(this.#answerFile, 'w');
     const tool = spawn('addr2line', ['--addresses', '--inlines', '--exe', this.#executable], { stdio: ['pipe', output, 'ignore'] });
     closeSync(output);
-    // A tool that is missing or has ended only leaves the statements without lines.
+    // Ignore errors: if `addr2line` is missing or has exited, the statements just get no source lines.
     tool.on('error', () => undefined).stdin?.on('error', () => undefined);
     return tool;
   }
 
-  /** A later lookup starts the tool again. */
+  /** Stops `addr2line`. A later lookup starts it again. */
   close(): void {
     this.#tool?.kill();
     this.#tool = null;

@@ -16,7 +16,7 @@ function rankOf(path: string): number {
   return path === '.' ? 1 : /migrat|seed|tool|script|gen|worker|consumer|jobs|cli|contrib|example/.test(path) ? 3 : 2;
 }
 
-/** The programs that were built from this module after its last change. `go run` may lack their build tags, and starts more slowly. */
+/** Finds this module's binaries that are newer than its sources. `go run` may lack their build tags, and starts more slowly. */
 function findCurrentPrograms(folder: string, sources: readonly string[]): readonly { path: string; main: string }[] {
   const module = /^module\s+"?([^\s"]+)/m.exec(textIn(folder, 'go.mod'))?.[1];
   const changedAt = (path: string): number => statOf(posix.join(folder, path))?.mtimeMs ?? 0;
@@ -68,7 +68,7 @@ export function readGo(folder: string): Stack | null {
     migratesAtStart: sources.some(({ path, text }) => MIGRATES.test(text) && !/^(cmd|tools|scripts)\/(migrat|seed)/.test(path)),
     databases,
     embedded: /sqlite/.test(required) ? { name: 'SQLite', isCertain: !hasMainDatabase(databases) } : undefined,
-    // A module that was not downloaded then fails at once. lib/pq demands TLS by default, which the temporary server does not offer.
+    // With GOPROXY=off, a missing module fails at once. lib/pq requires TLS by default, which the temporary server does not offer.
     env: { GOPROXY: 'off', ...(required.includes('lib/pq') && { PGSSLMODE: 'disable' }) },
     install:
       programs[0] === undefined ? 'go mod download' : `go build -o ${quoteWord(programs[0].path)} ${quoteWord(`./${programs[0].main}`)}`,

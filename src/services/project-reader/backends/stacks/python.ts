@@ -22,8 +22,8 @@ interface PythonProject {
 const MANIFEST = /^(requirements.*\.(txt|in)|pyproject\.toml|Pipfile|setup\.(py|cfg))$/;
 const VIRTUAL_ENVIRONMENTS = ['.venv', 'venv', 'env', '../.venv', '../venv'];
 const APPLICATION = /^(\w+)(?:\s*:\s*[\w.]+)?\s*=\s*(?:\w+\.)?(FastAPI|Starlette|Litestar|Flask|APIFlask)\(/gm;
-/** An application there is a tool or a sample, and not the product. */
-const SIDE_FOLDER = /(^|\/)(scripts?|tools?|bench\w*|samples?|demos?|\w*test\w*|integrations|contrib)\//;
+/** Folders that hold tools or samples, not the main application. */
+const AUXILIARY_FOLDER = /(^|\/)(scripts?|tools?|bench\w*|samples?|demos?|\w*test\w*|integrations|contrib)\//;
 const FACTORY = /^def ((?:create|make|get|build)_app(?:lication)?)\(/m;
 /** Matches a Celery app: an instance, the result of a factory such as `make_celery(app)`, or Flask's extension. */
 const CELERY_APP = /^(\w+)(?:\s*:\s*[\w.]+)?\s*=\s*(?:[\w.]*celery\w*\(|\S+\.extensions\[['"]celery)/im;
@@ -240,7 +240,7 @@ function readApplication(project: PythonProject): Stack | null {
   const framework = /^(?:from|import) (fastapi|starlette|litestar|flask)\b/m.exec(all)?.[1];
   if (framework === undefined) return null;
   const rank = ({ path }: Application): number =>
-    2 * Number(SIDE_FOLDER.test(path)) + Number(!/(^|\/)(main|app|asgi|wsgi|server|__init__)\.py$/.test(path));
+    2 * Number(AUXILIARY_FOLDER.test(path)) + Number(!/(^|\/)(main|app|asgi|wsgi|server|__init__)\.py$/.test(path));
   const applications = [...sources]
     .flatMap(([path, text]) => applicationsIn(path, text, framework === 'flask'))
     .toSorted((a, b) => rank(a) - rank(b));

@@ -1,4 +1,4 @@
-/** The usual layout of a Cargo package or workspace. The service runs from its build, because Cargo would lock and check it at each start. */
+/** The usual layout of a Cargo package or workspace. The binary is run directly, because Cargo locks and checks the build at each start. */
 import { posix } from 'node:path';
 import { statOf } from '../../../../base/node/optional-files.ts';
 import { filesIn } from '../../files.ts';
@@ -9,8 +9,8 @@ import { filesBelow, has, quoteWord, type Stack, textIn, withoutComments } from 
 const BUILD = 'cargo build';
 /** The migrators of sqlx, Diesel, SeaORM and refinery. */
 const MIGRATES = /\bmigrate!\(|\bembed_migrations!|\bMigrator::(up|new)\b|CREATE TABLE/;
-const NO_SERVER = /migrat|seed|tool|xtask|worker|cli\b|ctl$|bench|test|example/;
-/** A variant of a clap enum. */
+const NON_SERVER_BINARY = /migrat|seed|tool|xtask|worker|cli\b|ctl$|bench|test|example/;
+/** Matches the variant of a clap enum that starts the server. */
 const SERVER_SUBCOMMAND =
   /derive\([^)]*\b(?:Subcommand|Parser)\b[^)]*\)\]\s*(?:#.*\s*)*(?:pub\S* )?enum(?:(?!\n\}).|\n(?!\}))*?\n {4}(Serve|Server|Run|Start)\b/;
 
@@ -21,7 +21,7 @@ function findPrograms(folder: string): readonly string[] {
     filesIn(posix.join(folder, output)).flatMap((name) => (name.includes('.') ? [] : `${output}/${name}`));
   const latestOf = (paths: readonly string[]): number => Math.max(0, ...paths.map(changedAt));
   const [programs = []] = ['target/debug', 'target/release'].map(programsIn).toSorted((a, b) => latestOf(b) - latestOf(a));
-  const rankOf = (path: string): number => (/server|api|web|backend/.test(path) ? 0 : NO_SERVER.test(path) ? 2 : 1);
+  const rankOf = (path: string): number => (/server|api|web|backend/.test(path) ? 0 : NON_SERVER_BINARY.test(path) ? 2 : 1);
   return programs.toSorted((a, b) => rankOf(a) - rankOf(b));
 }
 
@@ -33,7 +33,7 @@ export function readRust(folder: string): Stack | null {
   // A Python or Node.js project may have an extension in Rust.
   if (!has(folder, 'Cargo.toml') || /\b(pyo3|napi|neon|magnus)\b/.test(textIn(folder, 'Cargo.toml'))) return null;
   const [manifests, source, programs] = [withoutComments(textOfFiles(/^Cargo\.toml$/)), textOfFiles(/\.rs$/), findPrograms(folder)];
-  const starts = programs.filter((path, i) => i === 0 || !NO_SERVER.test(path)).map(quoteWord);
+  const starts = programs.filter((path, i) => i === 0 || !NON_SERVER_BINARY.test(path)).map(quoteWord);
   const subcommand = SERVER_SUBCOMMAND.exec(source)?.[1]?.toLowerCase();
   const schemas = filesBelow(folder, /^Cargo\.toml$/).flatMap((path) => findSqlFiles(posix.join(folder, posix.dirname(path))));
   const databases = clientsIn(manifests);

@@ -10,7 +10,7 @@ import { filesBelow, has, quoteWord, type Stack, textIn, textOfAll, withoutComme
 const BUILD_FILE = /^(pom\.xml|build\.gradle(\.kts)?)$/;
 const RUNNABLE = /(?<!-(plain|sources|javadoc|tests))\.[jw]ar$/;
 const SETTINGS_FOLDERS = ['src/main/resources', 'src/main/resources/config'];
-/** Any other profile may switch on the services of a deployment, such as a vault. */
+/** Profiles that are safe to activate locally. Other profiles may enable deployment services, such as a vault. */
 const PROFILE_FOR_DEVELOPMENT = /^(?!.*(prod|test)).*(default|local|dev|postg|pg|mysql|maria|jdbc|\bdb\b)/i;
 const EMBEDDED = /com\.h2database|hsqldb|org\.apache\.derby|sqlite-jdbc/;
 
@@ -44,7 +44,7 @@ function chooseDatabase(
   const main = clients.find(takesSql);
   if (main === undefined) return { env: {} };
   const url = `jdbc:${main === 'postgres' ? 'postgresql' : 'mysql'}://localhost:${usualPortOf(main)}/app`;
-  // That profile may have further settings without which the service does not start.
+  // A `local` or `dev` profile may have other settings that the service needs to start.
   const local = active.length > 0 ? undefined : ['local', 'dev'].find((name) => settings.has(name));
   const used = [general, ...[...active, local ?? []].flat().map((name) => settings.get(name))].join('\n');
   const env = {
@@ -59,7 +59,7 @@ function chooseDatabase(
   return { main, env };
 }
 
-/** The largest comes first, because the jar of an application contains those of its modules. */
+/** Returns the largest jar first, because an application's jar contains the jars of its modules. */
 function findJars(folder: string, modules: readonly string[]): readonly string[] {
   const outputs = modules.flatMap((module) => ['target', 'build/libs'].map((output) => posix.join(module, output)));
   const paths = outputs.flatMap((output) => filesIn(output).flatMap((name) => (RUNNABLE.test(name) ? posix.join(output, name) : [])));
@@ -88,7 +88,7 @@ export function readSpring(folder: string, variables: Variables): Stack | null {
   return {
     name: 'Spring Boot',
     starts: [`SERVER_PORT=$PORT ${jars[0] === undefined ? run : `java -jar ${quoteWord(jars[0])}`}`],
-    // It runs the same code as the jar, and takes much longer.
+    // Maven or Gradle runs the same code as the jar, but starts much more slowly.
     lastResorts: jars.length > 0 && modules.length === 1 ? [`SERVER_PORT=$PORT ${run}`] : [],
     schemas: [],
     migratesAtStart: true,

@@ -87,7 +87,7 @@ it('a refresh token works once in each experiment, and not after its revocation'
 it.each([
   ['shop:se:cret', 'shop'],
   ['urn:shop:web:secret', 'urn:shop:web'],
-])('the login %s belongs to the client %s', async (login, client) => {
+])('the Basic credentials %s identify the client %s', async (login, client) => {
   const request = { method: 'POST', path: '/token', headers: { authorization: `Basic ${btoa(login)}` } };
   const answer = await open().outside.answer(ISSUER, { ...request, body: Buffer.from('grant_type=password&scope=openid') }, 1);
   expect(decodeJwt(JSON.parse(String(answer?.body)).id_token).aud).toBe(client);

@@ -20,7 +20,7 @@ const TOKEN_PATH = /(\/protocol\/openid-connect|\/oauth2?|\/connect|\/v1)?\/toke
 const KEYS_PATH = /\/(jwks(\.json)?|(openid-connect|oauth2|discovery)\/(.*\/)?(certs|keys))\/?$/;
 const ENDPOINT_PATH = /\/(token|auth(orize)?|userinfo|introspect|logout|certs|keys|jwks[.\w]*)\/?$/;
 /** The first colon ends the client's id (RFC 7617), unless that id is a URI which the client has not encoded. */
-const CLIENT_IN_LOGIN = /^(?:urn|https?|api):.*(?=:)|^[^:]*/;
+const BASIC_AUTH_CLIENT_ID = /^(?:urn|https?|api):.*(?=:)|^[^:]*/;
 
 const pack = (prefix: string, grant: object): string =>
   prefix + Buffer.from(JSON.stringify({ id: randomUUID(), ...grant })).toString('base64url');
@@ -45,7 +45,9 @@ function claimsOf(user: string): object {
 
 function clientOf(fields: Fields, authorization: string): string {
   const basic = Buffer.from(/^basic (.*)/i.exec(authorization)?.[1] ?? '', 'base64').toString();
-  return fields.client_id ?? decode(fields.client_assertion?.split('.')[1]).sub ?? percentDecode(CLIENT_IN_LOGIN.exec(basic)?.[0] ?? '');
+  return (
+    fields.client_id ?? decode(fields.client_assertion?.split('.')[1]).sub ?? percentDecode(BASIC_AUTH_CLIENT_ID.exec(basic)?.[0] ?? '')
+  );
 }
 
 const metadataOf = (issuer: string, base: string): object => ({

@@ -49,7 +49,7 @@ class Execution {
     });
   }
 
-  /** The client has limited the rows, as sqlx does to fetch one. For a read that equals LIMIT, but a write may have changed further rows. */
+  /** Handles PortalSuspended: the client set a row limit, as sqlx does. A read acts as with LIMIT, but a write may change more rows. */
   suspend(): void {
     const isRead = this.exchange.accesses.every(({ writes }) => !writes);
     this.complete(isRead ? `SELECT ${this.#statement.rowCount}` : '');
