@@ -1,4 +1,4 @@
-/** A reader imports a feed, changes the feed and two preferences, and adds and deletes a category. */
+/** A reader imports a feed, changes the feed and two preferences, and adds a category. */
 import { Client, extract } from '../client.ts';
 
 const OPML = '<opml version="2.0"><body><outline text="News" xmlUrl="https://news.example/feed"/></body></opml>';

@@ -1,4 +1,4 @@
-/** Turns the addresses of a Rust program into source lines with `addr2line`, which is installed with every C compiler. */
+/** Turns the addresses of a Rust program into source lines with `addr2line`, which is installed with GCC. */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { closeSync, openSync, readFileSync } from 'node:fs';
 import type { Position } from '../../experiments/index.ts';
