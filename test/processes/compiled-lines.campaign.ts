@@ -10,6 +10,7 @@ import {
   isInstalled,
   RUST_DIESEL,
   RUST_SQLX,
+  RUST_TOKIO_POSTGRES,
   rustOnRedis,
   searchCompiled,
 } from './compiled-services.ts';
@@ -38,5 +39,10 @@ describe.skipIf(whyNoFence() !== null || !isInstalled('cargo'))('a lost update i
   it('is found without lines in a build without debug information, and the report says what to change', async () => {
     const notes = [expect.stringContaining('debug = "line-tables-only"')];
     expect(await searchCompiled(rustOnRedis('-O'), 'redis')).toEqual({ lines: [null, null], notes });
+  });
+
+  it("gets no lines with tokio-postgres, instead of the line that spawns the connection's task", async () => {
+    const notes = [expect.stringContaining('could not trace a statement')];
+    expect(await searchCompiled(RUST_TOKIO_POSTGRES, 'postgres')).toEqual({ lines: [null, null], notes });
   });
 });

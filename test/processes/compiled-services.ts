@@ -118,6 +118,17 @@ tokio = { version = "1", features = ["rt"] }`,
 }`,
 );
 
+export const RUST_TOKIO_POSTGRES = cargoService(
+  `tokio-postgres = "0.7"\ntokio = { version = "1", features = ["rt"] }`,
+  'tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap().block_on(till::buy())',
+  `pub async fn buy() {
+  let (db, connection) = tokio_postgres::connect(&std::env::var("DATABASE_URL").unwrap(), tokio_postgres::NoTls).await.unwrap();
+  tokio::spawn(async move { connection.await });
+  let amount: i32 = db.query_one("SELECT amount FROM stock", &[]).await.unwrap().get(0);
+  db.execute("UPDATE stock SET amount = $1", &[&(amount - 1)]).await.unwrap();
+}`,
+);
+
 export const RUST_DIESEL = cargoService(
   'diesel = { version = "2.2", default-features = false, features = ["postgres"] }',
   'till::buy()',

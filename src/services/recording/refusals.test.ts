@@ -18,6 +18,8 @@ it.each([
 it.each([
   [{ errno: 501, errmsg: 'Please log in' }, 422],
   [{ code: 401, msg: 'expired' }, 401],
+  [{ errcode: 200, errmsg: 'ok' }, undefined],
+  [[{ code: 404, message: 'in a list of error reports' }], undefined],
   [{ errno: 0, errmsg: 'ok' }, undefined],
   [{ code: 20_000, message: 'ok' }, undefined],
   [{ id: 7, code: 404, message: 'a stored error report' }, undefined],

@@ -51,10 +51,13 @@ function isFilled(value: unknown, depth = 0): boolean {
 }
 
 /** Whether the result is an envelope with an error number, as in `{ errno: 501, errmsg }` or `{ code: 401, msg }`. */
-function hasErrorNumber({ errno, errcode, code, errmsg, msg, message }: { readonly [field: string]: unknown }): boolean {
-  if (typeof (errmsg ?? msg ?? message) !== 'string') return false;
+function hasErrorNumber({ errno, errcode, code, errmsg, msg, message, success, id, _id }: { readonly [field: string]: unknown }): boolean {
+  if (typeof (errmsg ?? msg ?? message) !== 'string' || success === true || (id ?? _id) !== undefined) return false;
   // On success, `code` may be 0, 1, 200 or 20000, so only HTTP error statuses count as errors.
-  return [errno, errcode].some((each) => typeof each === 'number' && each !== 0) || (typeof code === 'number' && code >= 400 && code < 600);
+  return (
+    [errno, errcode].some((each) => typeof each === 'number' && each !== 0 && each !== 200) ||
+    (typeof code === 'number' && code >= 400 && code < 600)
+  );
 }
 
 /** The part of a result that reports an error. An object with an id is a stored record, whatever its fields say. */
@@ -65,7 +68,6 @@ function errorIn(result: unknown, depth = 0): unknown {
     return undefined;
   const { error, errors, userErrors, serverError, validationErrors, success, ok, status, type, __typename: typeName } = result;
   const saysFailure = [status, type, result.result].some((word) => typeof word === 'string' && /^(error|fail(ed|ure)?)$/i.test(word));
-  if (depth === 0 && success !== true && hasErrorNumber(result)) return result;
   if (success === false || ok === false || saysFailure || (typeof typeName === 'string' && typeName.endsWith('Error'))) return result;
   const inner = Object.entries(result)
     .filter(([key]) => key !== '__typename')
@@ -110,7 +112,8 @@ export function refusalOf(request: RequestMessage, response: ResponseMessage, su
     return { status: UNAUTHORIZED, reason: `a redirect to the login (${pathnameOf(target ?? '')})` };
   if (target !== undefined && isComplaint(request, target, usualTarget))
     return { status: UNPROCESSABLE, reason: `a redirect to ${oneLine(withoutOrigin(target), LONGEST_REASON)}` };
-  const error = errorIn(resultOf(response));
+  const result = resultOf(response);
+  const error = errorIn(result) ?? (isObject(result) && hasErrorNumber(result) ? result : undefined);
   if (error !== undefined)
     return {
       status: Object(error).code === UNAUTHORIZED ? UNAUTHORIZED : UNPROCESSABLE,

@@ -135,6 +135,9 @@ describe('the decoders', () => {
     ];
     const turns = [...postgres.slice(0, 2), ...['SELECT n FROM t WHERE id = $1', 'UPDATE t SET n = $1 RETURNING n'].map(limited)];
     expect(decoded(new PostgresDecoder(), turns).map(({ rowCount }) => rowCount)).toEqual([1, undefined]);
+    const [sent, received] = limited('SELECT n FROM t WHERE id = $1');
+    const batch: Turn = [sent, join(received.subarray(0, 10), message('D', int(2, 1), sized(int(8, 1))), received.subarray(10))];
+    expect(decoded(new PostgresDecoder(), [...postgres.slice(0, 2), batch])).toMatchObject([{ rowCount: undefined, failed: false }]);
   });
 
   it('give the commands, replies and errors of Redis as fields, without a password', () => {

@@ -291,7 +291,8 @@ it('a Go service runs from its build only while no source file is newer', () => 
   ]);
   const commandAfterChangeAt = (seconds: number): string | undefined => {
     utimesSync('bin/shop', 2000, 2000);
-    utimesSync('cmd/api/main.go', seconds, seconds);
+    utimesSync('cmd/api/main.go', 1000, 1000);
+    utimesSync('go.mod', seconds, seconds);
     return readBackend()?.starts[0]?.command;
   };
   expect([1000, 3000].map(commandAfterChangeAt)).toEqual(['bin/shop', 'go run ./cmd/api']);
@@ -322,6 +323,19 @@ it("a Rust service keeps the arguments of its container's command", () => {
 it('the migrations of a Cargo workspace may be in a member', () => {
   const member = { 'shop/Cargo.toml': 'postgres', 'shop/migrations/1_a.up.sql': 'SELECT 1' };
   expect(read({ 'Cargo.toml': '[workspace]', ...member }).migrate).toBe('shop/migrations');
+});
+
+it('a Rust project that is built into another folder runs through Cargo', () => {
+  enterProject(null, Object.entries({ ...CARGO, '.cargo/config.toml': '[build]\ntarget-dir = "/builds"' }));
+  expect(readBackend()).toMatchObject({ missingBuild: undefined, starts: [{ command: 'cargo run --offline' }] });
+});
+
+it("Spring Boot keeps its active profiles, and gets the URL of MariaDB's own driver", () => {
+  const general = { 'src/main/resources/application.properties': 'pool.max-active=20\nspring.profiles.active=web' };
+  const local = { 'src/main/resources/application-local.properties': 'url=jdbc:postgresql://localhost/a' };
+  expect(read({ ...spring('postgresql'), ...general, ...local }).env.SPRING_PROFILES_ACTIVE).toBe('web,local');
+  leaveProject();
+  expect(read(spring('mariadb-java-client')).env.SPRING_DATASOURCE_URL).toBe('jdbc:mariadb://localhost:3306/app');
 });
 
 const MODULES = { 'pom.xml': 'spring-boot', 'db/pom.xml': 'mysql', 'db/src/main/A.java': '', 'web/pom.xml': '', 'web/src/main/B.java': '' };

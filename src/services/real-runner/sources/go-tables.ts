@@ -10,8 +10,8 @@ const MAGIC = 0xfffffff1;
 const LONGEST_HEADER = 256;
 /** Word indexes in `moduledata`. The tables are slices: an address, a length and a capacity. */
 const MODULE = { names: 1, units: 4, files: 7, values: 10, functions: 13, index: 16, text: 22 };
-/** The field `gofunc`, from which inline trees are addressed, moves between versions of Go. It is among these words. */
-const GOFUNC = { first: 38, end: 48 };
+/** Inline trees are addressed from the field `gofunc`. Go 1.27 moves it, and stores a length instead of an address after `types`. */
+const GOFUNC = { types: 37, untilGo126: 40, sinceGo127: 43 };
 /** Byte offsets in `_func`. */
 const FUNCTION = { file: 20, line: 24, tableCount: 28, unit: 32, dataCount: 43, tables: 44 };
 const INLINE = { table: 2, data: 3, size: 16, name: 4, parent: 8 };
@@ -24,7 +24,7 @@ export function findGoModule(memory: ProcessMemory, ranges: readonly (readonly [
       const distance = (words[i + MODULE.names] ?? 0) - header;
       return distance > 0 && distance <= LONGEST_HEADER && memory.bytesAt(header, 4).readUInt32LE() === MAGIC;
     });
-    if (at >= 0) return memory.wordsAt(start + at * WORD, GOFUNC.end);
+    if (at >= 0) return memory.wordsAt(start + at * WORD, GOFUNC.sinceGo127 + 1);
   }
   return undefined;
 }
@@ -80,15 +80,15 @@ export class GoTables {
     const index = indexAt(offset);
     if (index < 0) return undefined;
     const tree = header.readUInt32LE(FUNCTION.tables + 4 * (tableCount + INLINE.data));
-    const calls = this.#module.slice(GOFUNC.first).map((base) => this.#memory.bytesAt(base + tree + index * INLINE.size, INLINE.size));
-    // Only the right base gives an entry with a function name, and with a parent that comes earlier in the same tree.
-    const call = calls.find((each) => {
-      const [name, parent] = [each.readUInt32LE(INLINE.name), each.readUInt32LE(INLINE.parent)];
-      const hasParent = this.#valueAt(header, FUNCTION.line, parent) > 0 && indexAt(parent) < index;
-      return each.readUInt32LE() <= 0xff && this.#tables.names[name - 1] === 0 && hasParent;
-    });
-    if (call === undefined) throw new Error('unknown layout of the inline tree');
-    return call.readUInt32LE(INLINE.parent);
+    const [types = 0, afterTypes = 0] = this.#module.slice(GOFUNC.types);
+    const base = this.#module[afterTypes >= types ? GOFUNC.untilGo126 : GOFUNC.sinceGo127] ?? 0;
+    const call = this.#memory.bytesAt(base + tree + index * INLINE.size, INLINE.size);
+    const [name, parent] = [call.readUInt32LE(INLINE.name), call.readUInt32LE(INLINE.parent)];
+    // A valid entry has a function name, and a parent that comes earlier in the same tree.
+    const hasParent = this.#valueAt(header, FUNCTION.line, parent) > 0 && indexAt(parent) < index;
+    if (call.readUInt32LE() > 0xff || this.#tables.names[name - 1] !== 0 || !hasParent)
+      throw new Error('unknown layout of the inline tree');
+    return parent;
   }
 
   /** Looks up a code offset in a function's pc-value table, which holds pairs of varints: a value delta and a pc delta. */

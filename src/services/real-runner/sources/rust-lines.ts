@@ -9,12 +9,16 @@ const LONGEST_WAIT_MS = 20_000;
 const ANSWER = /^(0x[\da-f]+)\n((?:(?!0x).*\n)+)/gm;
 const POSITION = /^(\/.*):([1-9]\d*)(?: \(.*\))?$/gm;
 /** Registry and git dependencies, the standard library, vendored crates, and the output of build scripts. */
-const LIBRARY = /\/(registry\/src|git\/checkouts|rustlib|vendor|build\/[\w-]+-[\da-f]{16}\/out)\/|^\/rustc?\//;
+const LIBRARY = /\/(registry\/src\/[^/]+-[\da-f]{16}|git\/checkouts|rustlib|(?<!src\/)vendor|build\/[\w-]+-[\da-f]{16}\/out)\/|^\/rustc?\//;
+/** The standard library has debug information in every build. */
+const STANDARD_LIBRARY = /^\/rustc?\//;
+/** tokio-postgres sends all statements from a task of its own. The project's only frame there is the line that spawns the task. */
+const CONNECTION_TASK = /\/tokio-postgres[^/]*\/src\/connection\.rs$/;
 
 export class RustLines {
   readonly #executable: string;
   readonly #answerFile: string;
-  /** The project's own positions, for each address that was looked up. */
+  /** The positions of each address that was looked up. */
   readonly #known = new Map<number, readonly Position[]>();
   /** `addr2line` keeps running between lookups, because loading the debug information can take seconds. */
   #tool: ChildProcess | null = null;
@@ -28,15 +32,16 @@ export class RustLines {
   /** Why the program gets no lines, and what to do. Undefined if any address has a line. */
   get problem(): string | undefined {
     if (this.#hasFailed) return 'Rust needs `addr2line` from binutils, which is not installed or did not answer in time';
-    if ([...this.#known.values()].some((positions) => positions.length > 0)) return undefined;
+    if ([...this.#known.values()].flat().some(({ path }) => !STANDARD_LIBRARY.test(path))) return undefined;
     return 'the Rust program has no debug information. Use a debug build, or set `debug = "line-tables-only"` in its Cargo profile';
   }
 
-  /** `addresses` are relative to the executable's load address. */
+  /** Returns the project's own positions. `addresses` are relative to the executable's load address. */
   positionsOf(addresses: readonly number[]): readonly Position[] {
     const unknown = addresses.filter((address) => !this.#known.has(address));
     if (unknown.length > 0 && !this.#hasFailed) this.#hasFailed = !this.#lookUp(unknown);
-    return addresses.flatMap((address) => this.#known.get(address) ?? []);
+    const positions = addresses.flatMap((address) => this.#known.get(address) ?? []);
+    return positions.some(({ path }) => CONNECTION_TASK.test(path)) ? [] : positions.filter(({ path }) => !LIBRARY.test(path));
   }
 
   #lookUp(addresses: readonly number[]): boolean {
@@ -51,10 +56,7 @@ export class RustLines {
     }, LONGEST_WAIT_MS);
     for (const [, address, lines = ''] of (answers ?? '').matchAll(ANSWER)) {
       const positions = Array.from(lines.matchAll(POSITION), ([, path = '', line]) => ({ path, line: Number(line), column: 1 }));
-      this.#known.set(
-        Number(address),
-        positions.filter(({ path }) => !LIBRARY.test(path)),
-      );
+      this.#known.set(Number(address), positions);
     }
     return answers !== undefined;
   }

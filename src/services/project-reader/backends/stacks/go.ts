@@ -17,7 +17,8 @@ function rankOf(path: string): number {
 }
 
 /** Finds this module's binaries that are newer than its sources. `go run` may lack their build tags, and starts more slowly. */
-function findCurrentPrograms(folder: string, sources: readonly string[]): readonly { path: string; main: string }[] {
+function findCurrentPrograms(folder: string): readonly { path: string; main: string }[] {
+  const sources = filesBelow(folder, /(?<!_test)\.go$|\.sql$|^go\.(mod|sum)$/);
   const module = /^module\s+"?([^\s"]+)/m.exec(textIn(folder, 'go.mod'))?.[1];
   const changedAt = (path: string): number => statOf(posix.join(folder, path))?.mtimeMs ?? 0;
   const latestChange = sources.reduce((latest, path) => Math.max(latest, changedAt(path)), 0);
@@ -38,10 +39,7 @@ export function readGo(folder: string): Stack | null {
   const mains = sources.filter(({ text }) => /^package main\b/m.test(text) && /^func main\(/m.test(text));
   const packages = [...new Set(mains.map(({ path }) => posix.dirname(path)))].toSorted((a, b) => rankOf(a) - rankOf(b));
   if (packages.length === 0) return null;
-  const programs = findCurrentPrograms(
-    folder,
-    sources.map(({ path }) => path),
-  );
+  const programs = findCurrentPrograms(folder);
   const run = (path: string): string => {
     const built = programs.find(({ main }) => main === path);
     return built === undefined ? `go run ${path === '.' ? '.' : quoteWord(`./${path}`)}` : quoteWord(built.path);

@@ -20,9 +20,13 @@ function findPrograms(folder: string): readonly string[] {
   const programsIn = (output: string): readonly string[] =>
     filesIn(posix.join(folder, output)).flatMap((name) => (name.includes('.') ? [] : `${output}/${name}`));
   const latestOf = (paths: readonly string[]): number => Math.max(0, ...paths.map(changedAt));
-  const [programs = []] = ['target/debug', 'target/release'].map(programsIn).toSorted((a, b) => latestOf(b) - latestOf(a));
+  // The members of a workspace share the `target` of its root.
+  const targets = ['.', '..', '../..'].flatMap((root) => (has(folder, `${root}/Cargo.toml`) ? posix.join(root, 'target') : []));
+  const outputs = targets.flatMap((target) => [`${target}/debug`, `${target}/release`]);
+  const [programs = []] = outputs.map(programsIn).toSorted((a, b) => latestOf(b) - latestOf(a));
+  const isOwn = (path: string): boolean => textIn(folder, 'Cargo.toml').includes(`name = "${posix.basename(path)}"`);
   const rankOf = (path: string): number => (/server|api|web|backend/.test(path) ? 0 : NON_SERVER_BINARY.test(path) ? 2 : 1);
-  return programs.toSorted((a, b) => rankOf(a) - rankOf(b));
+  return programs.toSorted((a, b) => Number(isOwn(b)) - Number(isOwn(a)) || rankOf(a) - rankOf(b));
 }
 
 export function readRust(folder: string): Stack | null {
@@ -36,6 +40,7 @@ export function readRust(folder: string): Stack | null {
   const starts = programs.filter((path, i) => i === 0 || !NON_SERVER_BINARY.test(path)).map(quoteWord);
   const subcommand = SERVER_SUBCOMMAND.exec(source)?.[1]?.toLowerCase();
   const schemas = filesBelow(folder, /^Cargo\.toml$/).flatMap((path) => findSqlFiles(posix.join(folder, posix.dirname(path))));
+  const hasOtherTarget = 'CARGO_TARGET_DIR' in process.env || /^target(-dir)? *=/m.test(textIn(folder, '.cargo/config.toml'));
   const databases = clientsIn(manifests);
   return {
     name: 'Rust',
@@ -47,7 +52,7 @@ export function readRust(folder: string): Stack | null {
     databases,
     embedded: /sqlite/.test(manifests) ? { name: 'SQLite', isCertain: !hasMainDatabase(databases) } : undefined,
     install: BUILD,
-    missingBuild: programs.length === 0 ? BUILD : undefined,
+    missingBuild: programs.length === 0 && !hasOtherTarget ? BUILD : undefined,
     notes: [`Build the program again after each change: ${BUILD}`],
     // A container has the same program in another folder.
     programOf: (name) => programs.find((path) => posix.basename(path) === name) ?? name,

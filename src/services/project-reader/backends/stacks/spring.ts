@@ -33,17 +33,20 @@ function chooseDatabase(
   settings: ReadonlyMap<string, string>,
   clients: readonly DatabaseName[],
   variables: Variables,
+  build: string,
 ): { main?: DatabaseName; env: Variables } {
   const general = settings.get('') ?? '';
-  const active = /\bactive\s*[:=]\s*['"]?([\w, -]+)/.exec(general)?.[1]?.split(/[, ]+/) ?? [];
+  const active = /(?<![\w-])active\s*[:=]\s*['"]?(?:\$\{[\w.]+:)?([\w, -]+)/.exec(general)?.[1]?.split(/[, ]+/) ?? [];
   const named = serverIn([variables.SPRING_DATASOURCE_URL, ...active.map((name) => settings.get(name)), general].join('\n'));
   if (named !== undefined) return { main: named, env: {} };
   const profiles = [...settings.keys()].filter((name) => PROFILE_FOR_DEVELOPMENT.test(name) && serverIn(settings.get(name)) !== undefined);
   const profile = profiles.find((name) => serverIn(settings.get(name)) === 'postgres') ?? profiles[0];
-  if (profile !== undefined) return { main: serverIn(settings.get(profile)) as DatabaseName, env: { SPRING_PROFILES_ACTIVE: profile } };
+  if (profile !== undefined)
+    return { main: serverIn(settings.get(profile)) as DatabaseName, env: { SPRING_PROFILES_ACTIVE: [...active, profile].join() } };
   const main = clients.find(takesSql);
   if (main === undefined) return { env: {} };
-  const url = `jdbc:${main === 'postgres' ? 'postgresql' : 'mysql'}://localhost:${usualPortOf(main)}/app`;
+  const scheme = main === 'postgres' ? 'postgresql' : build.includes('mariadb-java-client') ? 'mariadb' : 'mysql';
+  const url = `jdbc:${scheme}://localhost:${usualPortOf(main)}/app`;
   // A `local` or `dev` profile may have other settings that the service needs to start.
   const local = active.length > 0 ? undefined : ['local', 'dev'].find((name) => settings.has(name));
   const used = [general, ...[...active, local ?? []].flat().map((name) => settings.get(name))].join('\n');
@@ -81,7 +84,7 @@ export function readSpring(folder: string, variables: Variables): Stack | null {
   const install = `${tool} ${isMaven ? 'package -DskipTests' : 'bootJar'}`;
   const namesSqlite = /jdbc:sqlite:/.test(variables.SPRING_DATASOURCE_URL ?? settings.get('') ?? '');
   const clients = clientsIn(build).filter((kind) => !namesSqlite || !takesSql(kind));
-  const { main, env } = namesSqlite ? { main: undefined, env: {} } : chooseDatabase(settings, clients, variables);
+  const { main, env } = namesSqlite ? { main: undefined, env: {} } : chooseDatabase(settings, clients, variables, build);
   const name = build.includes('sqlite-jdbc') ? 'SQLite' : 'an embedded database';
   const databases = main === undefined ? clients : withMainDatabase(main, clients);
   const run = `${tool} --offline ${isMaven ? 'spring-boot:run' : '--no-daemon bootRun'}`;

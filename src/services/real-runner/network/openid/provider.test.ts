@@ -93,6 +93,16 @@ it.each([
   expect(decodeJwt(JSON.parse(String(answer?.body)).id_token).aud).toBe(client);
 });
 
+it("Keycloak's refresh token works repeatedly, until a logout", async () => {
+  const { json, send } = open();
+  const endpoint = '/realms/shop/protocol/openid-connect';
+  const { refresh_token } = await json(`${endpoint}/token`, { grant_type: 'password', username: 'bob' });
+  const refresh = async () => (await json(`${endpoint}/token`, { grant_type: 'refresh_token', refresh_token })).error;
+  expect([await refresh(), await refresh()]).toEqual([undefined, undefined]);
+  await send(`${endpoint}/logout`, { refresh_token });
+  expect(await refresh()).toBe('invalid_grant');
+});
+
 it('user info refuses a bad token with status 401', async () => {
   expect((await open().send('/protocol/openid-connect/userinfo', { access_token: 'bad' }))?.status).toBe(401);
 });

@@ -13,7 +13,8 @@ import { deriveSigningKey, KEY_HEADER, type SigningKey } from './signing-key.ts'
 /** The host of the pages. It never resolves (RFC 6761), so an address that the recorder fails to rewrite leads nowhere. */
 export const PAGE_HOST = 'login.lightcone.invalid';
 const REFRESH_PREFIX = 'lightcone-refresh-1';
-const GOOGLE = 'https://accounts.google.com';
+/** By default, Google, Keycloak and Auth0 let a client use a refresh token again. */
+const ISSUER_WITHOUT_ROTATION = /^https:\/\/accounts\.google\.com|\/realms\/|\.auth0\.com\/?$/;
 const LIFETIME_S = 3600;
 const DISCOVERY_PATH = /\/+\.well-known\/openid-configuration\/?$/;
 const TOKEN_PATH = /(\/protocol\/openid-connect|\/oauth2?|\/connect|\/v1)?\/token\/?$/;
@@ -101,7 +102,7 @@ export class OpenIdProvider {
     const base = address.replace(TOKEN_PATH, '');
     const { origin, pathname } = new URL(base);
     if (this.#discovered.has(base) || this.#configured.includes(this.#issuerAt(base))) return this.#issuerAt(base);
-    if (origin.endsWith('.googleapis.com')) return GOOGLE;
+    if (origin.endsWith('.googleapis.com')) return 'https://accounts.google.com';
     const isRelated = (each: string): boolean =>
       pathname.includes('/realms/') ? each.endsWith(pathname) : new URL(each).origin === origin;
     const issuers = this.#configured.map((each) => each.replace(DISCOVERY_PATH, ''));
@@ -121,8 +122,9 @@ export class OpenIdProvider {
     if (fields.response_type !== undefined && fields.client_id !== undefined) return this.#authorize(fields);
     const afterLogout = fields.post_logout_redirect_uri ?? (address.endsWith('/v2/logout') ? fields.returnTo : undefined);
     if (afterLogout !== undefined) return this.#sendBack(afterLogout, fields, {});
-    if (/revo(ke|cation)\/?$/.test(address) && fields.token?.startsWith(REFRESH_PREFIX)) {
-      this.spentGrants.add(fields.token);
+    const revoked = fields.token ?? fields.refresh_token;
+    if (/(revoke|revocation|logout)\/?$/.test(address) && revoked?.startsWith(REFRESH_PREFIX)) {
+      this.spentGrants.add(revoked);
       return new Response('');
     }
     if (url.host === PAGE_HOST || /openid-connect\/(revoke|logout)$/.test(address)) return new Response('You are logged out.');
@@ -172,8 +174,7 @@ export class OpenIdProvider {
     if (this.spentGrants.has(presented)) return refuse('invalid_grant', 'the code or token has been used or revoked');
     const challenge = grant.code_challenge_method === 'S256' ? hash('sha256', verifier, 'base64url') : verifier;
     if ((grant.code_challenge ?? challenge) !== challenge) return refuse('invalid_grant', 'code_verifier does not match code_challenge');
-    // Google does not rotate refresh tokens, so its clients may keep the first token.
-    if (code !== '' || issuer !== GOOGLE) this.spentGrants.add(presented);
+    if (code !== '' || !ISSUER_WITHOUT_ROTATION.test(issuer)) this.spentGrants.add(presented);
     return this.#issueTokens(issuer, client, grant);
   }
 

@@ -49,10 +49,15 @@ class Execution {
     });
   }
 
-  /** Handles PortalSuspended: the client set a row limit, as sqlx does. A read acts as with LIMIT, but a write may change more rows. */
+  /**
+   * Handles PortalSuspended. A read with a client-side limit of one row, as sqlx sends it, acts as with LIMIT 1.
+   * A larger limit is the batch size of a cursor, and a write may have changed more rows, so their counts stay unknown.
+   */
   suspend(): void {
-    const isRead = this.exchange.accesses.every(({ writes }) => !writes);
-    this.complete(isRead ? `SELECT ${this.#statement.rowCount}` : '');
+    const { exchange } = this;
+    const readsOneRow = exchange.result === null && this.#statement.rowCount === 1 && exchange.accesses.every(({ writes }) => !writes);
+    this.complete('');
+    if (readsOneRow) exchange.rowCount = 1;
   }
 
   fail(body: Buffer): void {
