@@ -40,7 +40,7 @@ it('for `next start` init writes a definition for real processes, and asks for t
 
 it.each([
   [{ dependencies: { pg: '8' } }, [], 'package.json has no start script: name the file'],
-  [null, ['Cargo.toml'], 'no start command was found in this folder: give the command'],
+  [null, ['mix.exs'], 'no start command was found in this folder: give the command'],
   [
     null,
     [['pom.xml', 'spring-boot com.h2database'], 'src/main/App.java'] as const,
