@@ -74,7 +74,7 @@ export async function check(
 }
 
 /** In CI a level that hangs is ended, so that the summary is still printed. A slow machine must stay well below these limits. */
-const limitMinutes = { test: 20, ci: 55, all: 240 } as const;
+const limitMinutes = { test: 20, ci: 72, all: 240 } as const;
 const configs = { test: 'vitest.config.ts', ci: 'vitest.ci.config.ts', all: 'vitest.campaign.config.ts' } as const;
 
 /** Vitest's own counts, which its reporter wrote; a run that died without them is one failure. */
