@@ -239,11 +239,11 @@ function readApplication(project: PythonProject): Stack | null {
   const all = [...sources.values()].join('\n');
   const framework = /^(?:from|import) (fastapi|starlette|litestar|flask)\b/m.exec(all)?.[1];
   if (framework === undefined) return null;
-  const rank = ({ path }: Application): number =>
-    2 * Number(AUXILIARY_FOLDER.test(path)) + Number(!/(^|\/)(main|app|asgi|wsgi|server|__init__)\.py$/.test(path));
+  const isAuxiliary = ({ path }: Application): number => Number(AUXILIARY_FOLDER.test(path));
+  const hasUsualName = ({ path }: Application): number => Number(/(^|\/)(main|app|asgi|wsgi|server|__init__)\.py$/.test(path));
   const applications = [...sources]
     .flatMap(([path, text]) => applicationsIn(path, text, framework === 'flask'))
-    .toSorted((a, b) => rank(a) - rank(b));
+    .toSorted((a, b) => isAuxiliary(a) - isAuxiliary(b) || hasUsualName(b) - hasUsualName(a));
   const [first] = applications;
   if (first === undefined) return null;
   const databases = clientsIn(dependencies);
