@@ -72,7 +72,11 @@ export const EXCUSES = {
       reference: /\._?(links|latest|last|newest|previous|predecessor)([._-]|[A-Z])/,
     },
   },
-  'unusual-answer': { basis: 'guess', reason: 'the answer is unlike that of any success, so it may be a refusal' },
+  'unusual-answer': {
+    basis: 'guess',
+    reason: 'the answer is unlike that of any success, so it may be a refusal',
+    words: { code: /code$|status$|^(err_?no|error|state|ret|result|ok|success|flag|rc|)$/i },
+  },
   'server-error': { basis: 'guess', reason: 'nothing is damaged, and the client may try again after a timeout or a conflict' },
   'handled-error': { basis: 'guess', reason: 'the service may have handled the error, or the test paused the other request too long' },
   'overlapping-jobs': {

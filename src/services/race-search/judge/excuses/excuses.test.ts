@@ -554,6 +554,25 @@ it.each<[string, Json, RegExp]>([
   expect(judge(losingWith(body, { item: 'pen', note: 'added', log: 7 }))).toEqual([expect.stringMatching(verdict)]),
 );
 
+it.each<[Json, Json, RegExp]>([
+  [{ code: 0, msg: 'ok' }, { code: 1001, msg: 'sold out' }, /^unusual-answer$/],
+  [{ code: 1 }, { code: 0 }, /^unusual-answer$/],
+  [{ status: '00000' }, { status: 'B0001' }, /^unusual-answer$/],
+  [{ head: { retCode: 20_000 } }, { head: { retCode: 20_001 } }, /^unusual-answer$/],
+  [{ note: 'added' }, { note: '库存不足' }, /^unusual-answer$/],
+  ['done', 'busy', /^unusual-answer$/],
+  [{ code: 0, at: '10:00:01' }, { code: 0, at: '10:00:02' }, /^wrong /],
+  [{ code: 0, left: 5 }, { code: 0, left: 4 }, /^wrong /],
+])('if every serial call answers %j, a lost update with the answer %j gets the verdict %s', (success, body, verdict) =>
+  expect(judge(losingWith(body, success))).toEqual([expect.stringMatching(verdict)]),
+);
+
+it('a code that differs between serial runs is data, so a lost update stays a finding', () => {
+  const { once, actual } = losingWith({ code: 7031 }, { code: 4821 });
+  const twice = { effects: [update('carts', { count: 0 }, { count: 2 })], bodies: [{ code: 5512 }, { code: 9204 }] };
+  expect(judge({ once, twice, actual })).toEqual([expect.stringMatching(/^wrong /)]);
+});
+
 const DUPLICATE = { collision: 'a duplicate key', errorCode: '23505' } as const;
 const LATE = { peer: 'sqlite', errorCode: 'SQLITE_BUSY', isBackground: true };
 /** The second serial call finds the row, and the second overlapping call gets a duplicate key. */

@@ -1,7 +1,11 @@
-/** A service may refuse under contention with status 200, as GraphQL does. Such an answer has a form that no serial run shows. */
+/**
+ * A service may refuse under contention with status 200, as GraphQL does.
+ * Such an answer has a form, a text or a code that no serial run shows.
+ */
 import type { Answer } from '../../../experiments/index.ts';
 import { answerOf, type Trial } from '../../effects/effects.ts';
-import { expand, leavesOf } from '../../effects/values.ts';
+import { expand, fieldOf, leavesOf } from '../../effects/values.ts';
+import { EXCUSES } from '../../terms/excuse-table.ts';
 
 const CONFLICT = 409;
 
@@ -18,13 +22,23 @@ function onlyLacksFields(answer: Answer, success: Answer): boolean {
   return answer.status === success.status && isRepeated && 2 * own.size > usual.size;
 }
 
-/** The trial with each acknowledged call refused whose answer has an unusual form. Null if no call has one, or if all have. */
+/** Whether a text or a result code is the same in all serial answers, and differs in this answer. Other values with digits may be data. */
+function changesConstant(answer: Answer, serialAnswers: readonly Answer[]): boolean {
+  const serialLeaves = serialAnswers.map(({ body }) => leavesOf(expand(body), ''));
+  return [...leavesOf(expand(answer.body), '')].some(([path, texts]) => {
+    const [usual, ...others] = new Set(serialLeaves.map((leaves) => leaves.get(path)?.join()));
+    if (usual === undefined || others.length > 0 || texts.length > 1 || texts[0] === usual) return false;
+    return !/\d/.test(usual) || EXCUSES['unusual-answer'].words.code.test(fieldOf(path));
+  });
+}
+
+/** Returns the trial with each acknowledged call refused whose answer is unusual. Null if no answer is unusual, or if all are. */
 export function withUnusualAnswersRefused(trial: Trial, serialRuns: readonly Trial[]): Trial | null {
-  const isUnusual = (answer: Answer): boolean =>
-    answer.ok &&
-    !serialRuns
-      .flatMap((run) => answerOf(run, answer.id) ?? [])
-      .some((other) => formOf(other) === formOf(answer) || onlyLacksFields(answer, other));
+  const isUnusual = (answer: Answer): boolean => {
+    const serialAnswers = serialRuns.flatMap((run) => answerOf(run, answer.id) ?? []);
+    const hasUsualForm = serialAnswers.some((other) => formOf(other) === formOf(answer) || onlyLacksFields(answer, other));
+    return answer.ok && (!hasUsualForm || changesConstant(answer, serialAnswers));
+  };
   const { answers } = trial.outcome;
   if (!answers.some(isUnusual) || answers.every(isUnusual)) return null;
   const refused = answers.map((answer) => (isUnusual(answer) ? { ...answer, ok: false, status: CONFLICT, error: 'refused' } : answer));
