@@ -78,6 +78,17 @@ describe.skipIf(whyNoFence() !== null || programPath('nft') === null)('with the 
     expect((await record(folder, 'two.example')).definition).toMatch(/TITLE: 'Notes'.*two\.example.*one\.example/s);
   });
 
+  it('a definition that did not start is written anew, unless it was edited', async () => {
+    const folder = createProject({ 'server.js': "throw new Error('no licence');" });
+    const { definition } = await record(folder);
+    writeFileSync(join(folder, 'other.js'), server());
+    writeFileSync(join(folder, 'Procfile'), 'web: node other.js');
+    writeFileSync(join(folder, 'lightcone/program.mjs'), `${definition}// edited`);
+    expect(await record(folder)).toEqual({ out: expect.stringContaining('no licence'), definition: `${definition}// edited` });
+    writeFileSync(join(folder, 'lightcone/program.mjs'), definition);
+    expect((await record(folder)).out).toMatch(/so it is replaced.*Saved 1 operation/s);
+  });
+
   it('Ctrl-C keeps the draft', async () => {
     const { out, definition } = await record(createProject({ 'server.js': WAITS_FOR_BROKER }), 'notes', 'it prints');
     expect(out).toContain('has the draft that got furthest');

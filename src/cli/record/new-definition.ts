@@ -32,7 +32,7 @@ import type { Io } from '../shell/verb.ts';
 import { addStubs, removeRedis } from './definition-edits.ts';
 import type { MadeCopy } from './from.ts';
 import { isUntracked } from './sqlite-notices.ts';
-import { offerRunningServer } from './unused-definition.ts';
+import { markDefinitionAsFailed, offerRunningServer } from './unused-definition.ts';
 
 export interface NewDefinition {
   /** Why its services do not start. The project's tests may run all the same. */
@@ -123,8 +123,10 @@ export async function writeDefinition(args: Arguments, io: Io, copy: MadeCopy | 
   for (const line of describeUnreadable(backend.folders)) io.out(line);
   const untried = withCopy(backendFieldsOf(firstBackendDraft(backend)), copy);
   const obstacle = obstacleOf(backend, untried, isFenced);
+  const isGuessed = copy === null && !args.has('command') && !args.has('migrate');
   if (obstacle !== null) {
     writeFiles('.', { [DEFINITION]: sourceOf(untried, []) }, io);
+    if (isGuessed) markDefinitionAsFailed();
     throw usageError(
       redact(`nothing was run, and ${DEFINITION} has only what the files say: ${obstacle}. Then run \`${PROGRAM} record\` again`),
     );
@@ -142,6 +144,7 @@ export async function writeDefinition(args: Arguments, io: Io, copy: MadeCopy | 
   const { failure, origins, hasTables } = exploration;
   const hasOwnData = draft.sqlite !== undefined && backend.sqlite.ownFiles.some(isUntracked);
   writeFiles('.', { [DEFINITION]: sourceOf(withCopy(fields, copy), origins, hasOwnData) }, io);
+  if (isGuessed && failure !== null) markDefinitionAsFailed();
   const isAsFirstAttempt = String(describeBackend(draft, backend)) === String(describeBackend(firstBackendDraft(backend), backend));
   io.out(
     redact(

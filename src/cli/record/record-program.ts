@@ -44,7 +44,7 @@ import { type NewDefinition, writeDefinition } from './new-definition.ts';
 import { digestOfCommand, recordAtProxy } from './record-at-proxy.ts';
 import { recordAsJson } from './record-json.ts';
 import { recordTestsOrClient } from './record-tests.ts';
-import { isDefinitionUnused, moveDefinitionToBackup, offerRunningServer } from './unused-definition.ts';
+import { isDefinitionUnused, isFailedAndUnedited, moveDefinitionToBackup, offerRunningServer } from './unused-definition.ts';
 
 const BACKUP_FOLDER = '.lightcone/recordings';
 
@@ -131,9 +131,10 @@ async function defineAndRecord(args: Arguments, io: Io, onSaved?: RecordJob['onS
   const [file = DEFINITION] = args.positionals;
   const isDefault = resolve(file) === resolve(DEFINITION);
   const isMissing = isDefault && !existsSync(file);
+  const isNew = isMissing || (isDefault && (args.has('from') ? isDefinitionUnused() : isFailedAndUnedited()));
   for (const option of ['run', 'command', 'migrate']) {
     if (args.text(option)?.trim() === '') throw usageError(`--${option} is empty: give a command in single quotes`, { option });
-    if (option !== 'run' && args.has(option) && !isMissing && !args.has('from'))
+    if (option !== 'run' && args.has(option) && !isNew && !args.has('from'))
       throw usageError(`--${option} is for a new ${DEFINITION}: leave it out, and change the command in ${file}`, { option });
   }
   if (args.has('from') && args.has('migrate'))
@@ -147,7 +148,6 @@ async function defineAndRecord(args: Arguments, io: Io, onSaved?: RecordJob['onS
   if (obstacle !== null) throw new LightconeError('LC_ENVIRONMENT', obstacle, { fence: false });
   let redact = redactorFor([dirname(file), '.'].flatMap(envFilesAround), args, io);
   try {
-    const isNew = isMissing || (args.has('from') && isDefault && isDefinitionUnused());
     const copy = args.has('from') ? await makeCopy(isNew ? null : file, args, io) : null;
     if (isNew && !isMissing) moveDefinitionToBackup(io);
     const written = isNew ? await writeDefinition(args, io, copy) : null;
