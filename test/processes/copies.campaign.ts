@@ -52,6 +52,19 @@ describe.skipIf(whyNoFence() !== null)('a copy of PostgreSQL', () => {
     expect(out).toContain('race:buy+buy:stock');
   });
 
+  it("starts after the original service's lease has expired in the copied database", async () => {
+    const postgres = await openPostgres();
+    await postgres.ask('shop', "CREATE TABLE lease AS SELECT now() - interval '1 s' AS expires; GRANT ALL ON lease TO PUBLIC");
+    const start = `const renewal = "UPDATE lease SET expires = now() + interval '40 s'";
+      sql(renewal + ' WHERE expires < now() RETURNING 1').then((rows) => {
+        if (rows.length === 0) throw new Error('another instance holds the lease');
+        setInterval(() => sql(renewal), 1000);
+        require('node:http')`;
+    const folder = writeProject({ 'app.cjs': `${withUrl(ORDERS).replace("require('node:http')", start)} });` });
+    const { port } = await startDevelopmentServer(folder, 'node app.cjs', { DATABASE_URL: postgres.urlOf('plain') });
+    expect(await pageOfCopy(folder, `--from ${port}`)).toBe('[{"item":"precious"}]');
+  });
+
   it('comes from a URL or a dump alone, and a failed renewal keeps it', async () => {
     const postgres = await openPostgres();
     const folder = writeProject({
