@@ -37,6 +37,8 @@ export interface Suspect extends Cycle {
   readonly isCheck: boolean;
   /** The statements of the stale call from the beginning of the cycle to its end. */
   readonly window: string;
+  /** How often the stale call sends the statement of its read within `window`. */
+  readonly readCount: number;
   /** The statements at both ends of `opening` and of `closing`, each with the number of equal statements before it in its call. */
   readonly positions: readonly string[];
 }
@@ -143,6 +145,7 @@ export function* suspectsOf(survey: Survey, objection: Objection): Work<readonly
         serial,
         positions: [opening.from, opening.to, closing.from, closing.to].map(positionOf),
         window: [...new Set(between.map(statementOf))].join('\n'),
+        readCount: between.filter((each) => statementOf(each) === statementOf(step)).length,
         hasDamage: hasDamage(opening) || (matters && hasDamage(closing)),
         isCheck: informed !== undefined && !hasSameAnswer && isWriting(closing.to.access) && isLeftOut(closing),
       };

@@ -96,6 +96,22 @@ it('a read that three operations reach is one finding', async () => {
   expect((await compare({ pay, refund: pay, renew: pay })).open).toEqual(['race:pay+pay:cards']);
 });
 
+it('a harmless read is not blamed because another operation has a race at an equal statement', async () => {
+  const pay: Handler = function* () {
+    yield ['SELECT', 'cards', 1];
+    const points = yield ['SELECT', 'cards', 1];
+    yield ['SELECT', 'shops', 1];
+    yield ['SET', 'cards', 1, points + 1];
+  };
+  const operations = { fee: inTurn(incrementing('cards')), pay };
+  const { findings } = await new ModelRunner(operations).compare({});
+  const blamed = findings.map(({ cause, evidence }) => [cause?.explanation.includes('pay reads'), evidence.blamed?.first?.occurrence]);
+  expect(blamed).toEqual([
+    [false, 0],
+    [true, 1],
+  ]);
+});
+
 it('a fix that only changes the statement of the read does not count as gone', async () => {
   const [name] = (await compare({ pay: inTurn(payingOnce('coupons'), payingOnce('bonuses')) })).open;
   const lockedTooBriefly: Part = function* () {

@@ -168,7 +168,10 @@ export class Causes {
 
   /** What the causes with an equal cycle have damaged. Undefined if there is no such cause. */
   damageOf(cycle: Suspect): readonly string[] | undefined {
-    const causes = this.#causes.filter(({ cycles }) => cycles.some((known) => areEqual(known, cycle)));
+    // Another operation may repeat the read before its write, and only a hold shows which of those reads is stale.
+    const causes = this.#causes.filter(({ cycles }) =>
+      cycles.some((known) => areEqual(known, cycle) && known.readCount === cycle.readCount),
+    );
     return causes.length === 0 ? undefined : causes.flatMap(({ damage }) => [...damage]);
   }
 
