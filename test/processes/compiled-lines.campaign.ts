@@ -26,6 +26,12 @@ describe.skipIf(whyNoFence() !== null || !isInstalled('go'))('a lost update in G
   ])('is reported with source lines when using %s', async (_name, service, database) => {
     expect(await searchCompiled(service, database)).toEqual({ lines: ['till.go:2', 'till.go:3'], notes: [] });
   });
+
+  it('comes with a note if the source is newer than the program', async () => {
+    const service = goService('', GO_REDIS);
+    const { notes } = await searchCompiled({ ...service, build: `${service.build} && touch -d '1 hour ago' shop` }, 'redis');
+    expect(notes).toEqual([expect.stringMatching(/\.go is newer than the program/)]);
+  });
 });
 
 describe.skipIf(whyNoFence() !== null || !isInstalled('cargo'))('a lost update in Rust (needs namespaces and Cargo)', () => {

@@ -10,7 +10,7 @@ import type { RealFinding, RealResult, SearchOptions, TimelineStep } from './res
 import { RealRunner } from './run/runner.ts';
 import type { Session } from './run/session.ts';
 import { describeSlowStarts, mustConfirmNow } from './slow-starts.ts';
-import { explainMissingLines } from './sources/missing-lines.ts';
+import { explainMissingLines, warnOfOldBuild } from './sources/missing-lines.ts';
 import { withWebhooks } from './webhooks.ts';
 
 export interface ComparedRunner extends ObservedRunner {
@@ -92,6 +92,7 @@ export async function compare(
         ...limits.notes,
         ...(result.left.length > 0 ? describeSlowStarts(session.starts, Date.now() - session.startMs) : []),
         ...(lacksLines ? [explainMissingLines(deployment.instances, program.services)] : []),
+        ...warnOfOldBuild(deployment.instances),
       ],
       findings: result.findings.map(withRun),
       // Data that is not compared explains the other gaps.

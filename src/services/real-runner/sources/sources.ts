@@ -1,8 +1,9 @@
 /** Finds the lines of an instance's code that have sent a statement or an outside call. */
 
-import { copyFileSync, mkdirSync, realpathSync, rmSync, writeFileSync } from 'node:fs';
+import { copyFileSync, mkdirSync, realpathSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
 import { parseJson } from '../../../base/core/index.ts';
+import { attempt } from '../../../base/node/attempt.ts';
 import { buildPreload } from '../../../base/node/native-code.ts';
 import { CARRIERS, isInPackage, type Position, type SourceFrame, SourcePlaces, selectCallers } from '../../experiments/index.ts';
 import type { Exchange } from '../../wire/index.ts';
@@ -47,6 +48,14 @@ function packageIn(frames: readonly SourceFrame[]): string | undefined {
   return caller && nameOf(caller);
 }
 
+const COMPILED_SOURCE = /\.(go|rs)$/;
+const modifiedMsOf = (path: string): number => attempt(() => statSync(path).mtimeMs) ?? 0;
+
+function isNewerThanPrograms(file: string, view: ProcessView): boolean {
+  const buildTimes = view.processFolders.map((folder) => modifiedMsOf(`${folder}/exe`));
+  return buildTimes.some(Boolean) && modifiedMsOf(file) > Math.max(...buildTimes);
+}
+
 export class Sources {
   /** Frames of the scripts in this folder are left out. */
   readonly folder: string;
@@ -63,6 +72,8 @@ export class Sources {
   libraryProblem: string | null = null;
   /** A built file without a source map, in the stack of a step that got no line of the service's own. */
   unmappedFile: string | undefined;
+  /** A Go or Rust file in the stack of a step, which was changed after the running program was built. */
+  unbuiltFile: string | undefined;
   /** Null while nothing is traced. */
   #writes: WriteLog | null = null;
 
@@ -146,6 +157,8 @@ export class Sources {
     const callers = positions.length === 0 ? null : withFilesAt(this.#filesRoot, () => this.#places.callersOf(positions));
     const stack = selectCallers(callers?.frames ?? []);
     if (stack.every(({ file }) => isInPackage(file))) this.unmappedFile ??= callers?.unmappedFile;
+    const view = this.#view;
+    this.unbuiltFile ??= stack.find(({ file }) => view !== null && COMPILED_SOURCE.test(file) && isNewerThanPrograms(file, view))?.file;
     if (stack.length > 0) return { source: describeStack(stack), stack, package: packageIn(callers?.frames ?? []) };
     if (typeof sql !== 'string') return {};
     const position = this.#writes === null ? null : positionInComments(sql, process.cwd());
