@@ -15,12 +15,28 @@ export function findNestedBegin(steps: readonly ServiceStep[]): ServiceStep | un
   return undefined;
 }
 
+/** A call to another service is listed when it is answered, after that service's steps. Maps those steps to the waiting call's id. */
+function callersOfNestedSteps(steps: readonly ServiceStep[]): ReadonlyMap<ServiceStep, string> {
+  return new Map(
+    steps.flatMap(({ kind, call, isBackground, sentAt, node }, index) =>
+      kind === 'call' && call !== undefined && !isBackground
+        ? steps
+            .slice(sentAt ?? index, index)
+            .flatMap((nested) => (nested.node === node || nested.isBackground ? [] : [[nested, call] as const]))
+        : [],
+    ),
+  );
+}
+
 /** The id of the call of each step, as text. Work that belongs to no call has the name of its instance. */
 export function callsOfSteps({ calls, schedule }: Experiment, { steps }: Pick<Outcome, 'steps'>): ReadonlyMap<ServiceStep, string> {
   const ids = calls.map(({ id }) => String(id));
   const inTransactions = new Map<string, string | undefined>();
   let [latest, overtaking]: readonly (string | undefined)[] = [ids[0], undefined];
-  const callOf = ({ call = '', isBackground, isDuringHold, node }: ServiceStep): string => {
+  const callers = schedule.kind === 'serial' ? callersOfNestedSteps(steps) : undefined;
+  const callOf = (step: ServiceStep): string => {
+    const { isBackground, isDuringHold, node } = step;
+    const call = step.call ?? callers?.get(step) ?? '';
     const named = ids.includes(call) ? call : undefined;
     if (named !== undefined && !isBackground) {
       latest = named;
