@@ -201,6 +201,7 @@ export const place = (order, beforeCommit) =>
 
 const mongoose = '9.13.6';
 const MONGOOSE = `import mongoose from 'mongoose';
+import { retry } from './retry.js';
 await retry(() => mongoose.connect(process.env.MONGODB_URL, { autoIndex: false }));`;
 
 const checkout = (env: Strings): string => `import assert from 'node:assert/strict';
@@ -266,6 +267,7 @@ export async function checkout(id) {
     const routes = `import { MongoBackend } from '@agendajs/mongo-backend';
 import { Agenda } from 'agenda';
 import { MongoClient } from 'mongodb';
+import { retry } from './retry.js';
 const db = (await retry(() => MongoClient.connect(process.env.MONGODB_URL, { socketTimeoutMS: 30_000 }))).db();
 const agenda = new Agenda({ backend: new MongoBackend({ mongo: db, ensureIndex: false }), defaultLockLifetime: 30_000 });
 agenda.on('error', (error) => console.log(error.message));
