@@ -298,6 +298,17 @@ it('a Go service runs from its build only while no source file is newer', () => 
   expect([1000, 3000].map(commandAfterChangeAt)).toEqual(['bin/shop', 'go run ./cmd/api']);
 });
 
+it.each([
+  ['flag.BoolVar(&migrates, "migrate", false, "")', 'go run . -migrate'],
+  ['var command = &cobra.Command{Use: "migrate"}', 'go run . migrate'],
+])('a Go program with %s migrates by `%s`', (code, command) => {
+  enterProject(null, [
+    ['go.mod', 'module example.com/shop\nrequire github.com/lib/pq v1'],
+    ['main.go', `package main\nfunc main() {\n${code}\n}`],
+  ]);
+  expect(JSON.stringify(readBackend()?.schema)).toContain(command);
+});
+
 it("Django's superuser gets the fields that the project requires", () => {
   const files = { 'shop/config.py': "APPS = ['django.contrib.auth']", 'users/models.py': 'REQUIRED_FIELDS = ["first_name", "email"]' };
   expect(read({ ...DJANGO, ...files }).seeds).toMatch(/Password-1 DJANGO_SUPERUSER_FIRST_NAME=admin python3 manage.py createsuperuser/);

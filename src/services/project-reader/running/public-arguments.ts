@@ -16,7 +16,7 @@ export interface ProcessContext {
 const OPTION_NAME = /^(--([a-z][a-zA-Z.-]*\d?)?|-[A-Z]|-[a-z]{1,3})$/;
 /** A small count, a local address, standard output, a JVM memory option, or a log level. */
 const USUAL_WORD = /^(\d{0,2}|localhost|127\.0\.0\.1|0\.0\.0\.0|\[?::1?\]?|-|-X[ms][xsn]\d+[kmg]|info|INFO)$/;
-const SUBCOMMAND = /^(run|runserver|serve|server|start|dev|exec|celery|worker|rqworker)$/;
+const SUBCOMMAND = /^(run|runserver|serve|server|start|dev|exec|celery|worker|rqworker|uvicorn|gunicorn|flask)$/;
 
 /** Searches git's index, so unstaged edits do not count. The text goes through stdin, because other users can see command lines. */
 const isInTrackedFiles = (text: string, cwd: string): boolean =>

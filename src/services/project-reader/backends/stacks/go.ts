@@ -6,9 +6,11 @@ import { statOf } from '../../../../base/node/optional-files.ts';
 import { filesIn } from '../../files.ts';
 import { findSqlFiles } from '../../migrations.ts';
 import { clientsIn, hasMainDatabase } from '../clients.ts';
-import { filesBelow, has, quoteWord, type Stack, textIn, withoutComments } from './stack.ts';
+import { filesBelow, has, quoteWord, type Stack, stepsIn, textIn, withoutComments } from './stack.ts';
 
 const MIGRATES = /\.AutoMigrate\(|\bgoose\.Up|\bmigrate\.New|\.Schema\.Create\(|CREATE TABLE/i;
+const MIGRATE_FLAG = /\bflag\.Bool(Var)?\((&[\w.]+, *)?"migrate"/;
+const MIGRATE_SUBCOMMAND = /\b(Use|Name):\s*"migrate"/;
 const OUTPUT_FOLDERS = ['.', 'bin', '.bin', 'build', 'dist', 'tmp'];
 
 function rankOf(path: string): number {
@@ -56,13 +58,15 @@ export function readGo(folder: string): Stack | null {
   const workerCommand = consumers.length > 0 ? /(?:\bUse:|\bName:|\bcase|\] ==)\s*"(worker|consumer)"/.exec(all)?.[1] : undefined;
   const isInServer = consumers.some((path) => path === packages[0] || others.length === 0);
   const starts = packages.filter((path, i) => i === 0 || (rankOf(path) < 3 && path !== worker)).map(run);
+  const migrateArgument = MIGRATE_SUBCOMMAND.test(all) ? 'migrate' : MIGRATE_FLAG.test(all) ? '-migrate' : undefined;
+  const migrations = migrateArgument === undefined ? [] : stepsIn(folder, `${starts[0]} ${migrateArgument}`);
   return {
     name: 'Go',
     starts: [],
     lastResorts: [...(subcommand === undefined ? [] : [`${starts[0]} ${subcommand}`]), ...starts.slice(0, 2)],
     worker: worker === undefined ? workerCommand && `${starts[0]} ${workerCommand}` : run(worker),
     queue: required.includes('hibiken/asynq') && !isInServer ? 'asynq' : undefined,
-    schemas: findSqlFiles(folder),
+    schemas: [...findSqlFiles(folder), ...migrations],
     migratesAtStart: sources.some(({ path, text }) => MIGRATES.test(text) && !/^(cmd|tools|scripts)\/(migrat|seed)/.test(path)),
     databases,
     embedded: /sqlite/.test(required) ? { name: 'SQLite', isCertain: !hasMainDatabase(databases) } : undefined,
