@@ -82,7 +82,6 @@ export async function compare(
     if (beforeTrials !== undefined) return { ...beforeTrials, findings: result.findings.map(withRun), remedyExperiments };
     const { sqliteGaps } = session.fileReview;
     const seesNoData = sqliteGaps.size > 0 && program.databases.length === 0 && !deployment.sqlite.isCompared;
-    const lacksLines = result.findings.some(lacksSourceLines);
     const skipping = describeMissingSkips(limits, result, options);
     return {
       ...result,
@@ -91,7 +90,7 @@ export async function compare(
         ...notes,
         ...limits.notes,
         ...(result.left.length > 0 ? describeSlowStarts(session.starts, Date.now() - session.startMs) : []),
-        ...(lacksLines ? [explainMissingLines(deployment.instances, program.services)] : []),
+        ...(result.findings.some(lacksSourceLines) ? [explainMissingLines(deployment.instances, program.services)] : []),
         ...warnOfOldBuild(deployment.instances),
       ],
       findings: result.findings.map(withRun),
