@@ -24,7 +24,7 @@ function ciRun(name: string, npm: string, ...args: readonly string[]): { code: n
 const good = `test) echo "100 0" >.lightcone/results/test ;;\n"run test:ci") echo "7 0" >.lightcone/results/ci ;;`;
 
 describe.skipIf(process.platform === 'win32')('.ci/run (needs bash)', () => {
-  it('runs and counts only the part that it is given, and refuses an unknown part', () => {
+  it('runs and counts only the suite or shard in its arguments, and rejects an unknown suite', () => {
     const npm = `${good}\n"run test:ci -- --shard=2/3") echo "3 0" >.lightcone/results/ci ;;`;
     expect(ciRun('first-part', npm, 'test')).toEqual({ code: 0, last: '100 passed, 0 failed' });
     expect(ciRun('shard', npm, 'ci', '2/3')).toEqual({ code: 0, last: '3 passed, 0 failed' });

@@ -78,7 +78,7 @@ describe.skipIf(whyNoFence() !== null || programPath('nft') === null)('with the 
     expect((await record(folder, 'two.example')).definition).toMatch(/TITLE: 'Notes'.*two\.example.*one\.example/s);
   });
 
-  it('a definition that did not start is written anew, unless it was edited', async () => {
+  it('`record` regenerates a definition whose service did not start, unless the user has edited the file', async () => {
     const folder = createProject({ 'server.js': "throw new Error('no licence');" });
     const { definition } = await record(folder);
     writeFileSync(join(folder, 'other.js'), server());

@@ -27,13 +27,13 @@ export function isDefinitionUnused(): boolean {
 
 const digestOfDefinition = (): string => hash('sha256', readText(DEFINITION) ?? '');
 
-/** Notes that the generated definition does not start. Once its dependencies are installed, the project may need other commands. */
+/** Marks the definition so that the next `record` regenerates it. Installing dependencies may change which commands work. */
 export function markDefinitionAsFailed(): void {
   createPrivateFolder();
   writeFileSync(FAILED_DIGEST_FILE, digestOfDefinition());
 }
 
-/** Whether the definition is that of a failed attempt, and has not been edited or used since. */
+/** Whether a failed `record` wrote the definition, and the file has not been edited or used since. */
 export const isFailedAndUnedited = (): boolean => readText(FAILED_DIGEST_FILE) === digestOfDefinition() && isDefinitionUnused();
 
 /** Keeps a backup, because the user may have edited the definition. The backup is private, because `env` may hold secrets. */

@@ -15,7 +15,10 @@ export function findNestedBegin(steps: readonly ServiceStep[]): ServiceStep | un
   return undefined;
 }
 
-/** A call to another service is listed when it is answered, after that service's steps. Maps those steps to the waiting call's id. */
+/**
+ * Maps the steps of a downstream service to the id of the call that waits for them.
+ * A request to another service is logged when its response arrives, so the downstream steps come before that request in `steps`.
+ */
 function callersOfNestedSteps(steps: readonly ServiceStep[]): ReadonlyMap<ServiceStep, string> {
   return new Map(
     steps.flatMap(({ kind, call, isBackground, sentAt, node }, index) =>

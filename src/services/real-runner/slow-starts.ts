@@ -13,7 +13,7 @@ export interface Starts {
 
 /**
  * Whether there is only just enough time left to restart and then confirm `count` findings. A single experiment
- * may take minutes, so confirmation starts after three quarters of the time limit at the latest.
+ * may take minutes, so this also returns true once three quarters of the time limit have passed.
  */
 export function mustConfirmNow(timeLeftMs: number, elapsedMs: number, launchMs: number, count: number): boolean {
   return 3 * timeLeftMs < elapsedMs || timeLeftMs < launchMs + Math.min(launchMs, LONGEST_MARGIN_MS) + (count + 1) * CONFIRMATION_MS;

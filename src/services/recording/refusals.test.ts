@@ -23,7 +23,7 @@ it.each([
   [{ errno: 0, errmsg: 'ok' }, undefined],
   [{ code: 20_000, message: 'ok' }, undefined],
   [{ id: 7, code: 404, message: 'a stored error report' }, undefined],
-])('the envelope %j with status 200 stands for the error status %s', (envelope, status) => {
+])('the envelope %j with status 200 is treated as the error status %s', (envelope, status) => {
   const request = { method: 'POST', path: '/orders', headers: [], body: '' } as unknown as RequestMessage;
   const response = { status: 200, headers: [], body: JSON.stringify(envelope) } as unknown as ResponseMessage;
   expect(refusalOf(request, response)?.status).toBe(status);

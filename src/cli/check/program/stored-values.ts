@@ -35,7 +35,7 @@ const VALUE_IN_KEY = /"(?:[^"\\]|\\.)*"|\d{10,}|^(?!\d+$|[("]).+/g;
 const mayBeCredential = (name: string): boolean =>
   isSecretName(name) || name.split(/[._]|(?<=[a-z])(?=[A-Z])/).some((word) => /^(keys?|salt|seed|signing|private)$/i.test(word));
 
-/** Redacts a credential whose value is a list or an object. The value may be nested or truncated, so the rest of the line goes too. */
+/** Redacts a credential whose value is a list or an object. The value may be nested or truncated, so this drops the rest of the line. */
 function hideList(line: string): string {
   const field = [...line.matchAll(FIELD_WITH_LIST)].find(
     ({ 0: head, 1: name = '', index }) => mayBeCredential(name) && !line.startsWith('[redacted]', index + head.length),

@@ -336,7 +336,7 @@ it('the migrations of a Cargo workspace may be in a member', () => {
   expect(read({ 'Cargo.toml': '[workspace]', ...member }).migrate).toBe('shop/migrations');
 });
 
-it('a Rust project that is built into another folder runs through Cargo', () => {
+it('a Rust project with a custom target directory is started with `cargo run`', () => {
   enterProject(null, Object.entries({ ...CARGO, '.cargo/config.toml': '[build]\ntarget-dir = "/builds"' }));
   expect(readBackend()).toMatchObject({ missingBuild: undefined, starts: [{ command: 'cargo run --offline' }] });
 });

@@ -6,7 +6,7 @@ import { textOfFile } from '../files.ts';
 
 const DEFAULT_IN_CODE = /\bPORT\b['"\])]{0,3}\s*(?:\|\||\?\?|,|:-)\s*['"]?(\d{4,5})\b/;
 const SPRING_SETTINGS = ['properties', 'yml', 'yaml'].map((ending) => `src/main/resources/application.${ending}`);
-/** Matches `server.port` in its flat and its nested form, also with a default value, as in `${PORT:8081}`. */
+/** Matches `server.port` as a dotted key or as nested YAML. The value may be a placeholder with a default, as in `${PORT:8081}`. */
 const SPRING_PORT = /^server(?:\.|:\r?\n(?:(?:[ #].*)?\r?\n)*? +)port *[=:] *['"]?(?:\$\{[\w.]+:)?(\d+)/m;
 const PORTS_OF_SERVERS = [
   [/\b(next|nuxt|rails|puma)\b/, 3000],

@@ -116,7 +116,7 @@ function useAnotherEnvFile({ draft, project }: BackendCase): readonly Repair<Bac
   return others.map((choice) => ({ draft: withStart(firstBackendDraft(project, choice), draft.start), keptAfter: 'next-phase' }));
 }
 
-/** Lists repairs that address the error before guesses. Variables are not tried for a missing dependency or build. */
+/** Lists targeted repairs first, then guesses. Changes to variables are skipped if a dependency or the build output is missing. */
 function repairsOf(failed: BackendCase): readonly Repair<BackendDraft>[] {
   const { draft, failure, project } = failed;
   if ('path' in (stepsOf(draft)[failure.step ?? -1] ?? {}))

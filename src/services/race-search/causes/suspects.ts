@@ -37,7 +37,7 @@ export interface Suspect extends Cycle {
   readonly isCheck: boolean;
   /** The statements of the stale call from the beginning of the cycle to its end. */
   readonly window: string;
-  /** How often the stale call sends the statement of its read within `window`. */
+  /** How many times the stale call executes its read statement within `window`. */
   readonly readCount: number;
   /** The statements at both ends of `opening` and of `closing`, each with the number of equal statements before it in its call. */
   readonly positions: readonly string[];

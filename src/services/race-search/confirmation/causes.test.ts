@@ -96,7 +96,7 @@ it('a read that three operations reach is one finding', async () => {
   expect((await compare({ pay, refund: pay, renew: pay })).open).toEqual(['race:pay+pay:cards']);
 });
 
-it('a harmless read is not blamed because another operation has a race at an equal statement', async () => {
+it('the search does not blame a harmless read when the same statement has a race in another operation', async () => {
   const pay: Handler = function* () {
     yield ['SELECT', 'cards', 1];
     const points = yield ['SELECT', 'cards', 1];

@@ -168,7 +168,7 @@ export class Causes {
 
   /** What the causes with an equal cycle have damaged. Undefined if there is no such cause. */
   damageOf(cycle: Suspect): readonly string[] | undefined {
-    // Another operation may repeat the read before its write, and only a hold shows which of those reads is stale.
+    // The read counts must match: if an operation repeats the read before its write, only pausing it there shows which read is stale.
     const causes = this.#causes.filter(({ cycles }) =>
       cycles.some((known) => areEqual(known, cycle) && known.readCount === cycle.readCount),
     );

@@ -10,7 +10,10 @@ const MAGIC = 0xfffffff1;
 const LONGEST_HEADER = 256;
 /** Word indexes in `moduledata`. The tables are slices: an address, a length and a capacity. */
 const MODULE = { names: 1, units: 4, files: 7, values: 10, functions: 13, index: 16, text: 22 };
-/** Inline trees are addressed from the field `gofunc`. Go 1.27 moves it, and stores a length instead of an address after `types`. */
+/**
+ * Word indexes for finding `moduledata.gofunc`, the base address of the inline trees. Go 1.27 moved that field.
+ * The word after `types` identifies the layout: it is an address up to Go 1.26, and a length since Go 1.27.
+ */
 const GOFUNC = { types: 37, untilGo126: 40, sinceGo127: 43 };
 /** Byte offsets in `_func`. */
 const FUNCTION = { file: 20, line: 24, tableCount: 28, unit: 32, dataCount: 43, tables: 44 };

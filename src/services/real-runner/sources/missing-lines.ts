@@ -1,4 +1,4 @@
-/** Says why statements have no source line or a doubtful line, and which setting turns on the source maps of a build. */
+/** Explains why source lines are missing or may be outdated, and which setting turns on the source maps of a build. */
 import { existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Launch } from '../program.ts';
@@ -51,12 +51,10 @@ export function explainMissingLines(instances: readonly Instance[], services: re
     : 'Source lines are missing where Lightcone could not trace a statement back to your code. Search your code for that statement.';
 }
 
-/** Returns one sentence if the program of an instance is older than its source, and otherwise nothing. */
+/** Returns a warning if an instance's executable is older than its source code, and otherwise an empty list. */
 export function warnOfOldBuild(instances: readonly Instance[]): readonly string[] {
   const [file] = instances.flatMap(({ sources }) => sources.unbuiltFile ?? []);
   return file === undefined
     ? []
-    : [
-        `${file} is newer than the program that ran, so the findings and their lines may be those of older code. Build it, and check again.`,
-      ];
+    : [`${file} is newer than the program that ran, so findings and source lines may refer to older code. Rebuild, and check again.`];
 }

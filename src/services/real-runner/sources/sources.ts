@@ -72,7 +72,7 @@ export class Sources {
   libraryProblem: string | null = null;
   /** A built file without a source map, in the stack of a step that got no line of the service's own. */
   unmappedFile: string | undefined;
-  /** A Go or Rust file in the stack of a step, which was changed after the running program was built. */
+  /** A Go or Rust source file that appears in a step's stack and is newer than the running executable. */
   unbuiltFile: string | undefined;
   /** Null while nothing is traced. */
   #writes: WriteLog | null = null;

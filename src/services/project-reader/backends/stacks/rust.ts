@@ -20,7 +20,7 @@ function findPrograms(folder: string): readonly string[] {
   const programsIn = (output: string): readonly string[] =>
     filesIn(posix.join(folder, output)).flatMap((name) => (name.includes('.') ? [] : `${output}/${name}`));
   const latestOf = (paths: readonly string[]): number => Math.max(0, ...paths.map(changedAt));
-  // The members of a workspace share the `target` of its root.
+  // Workspace members share the `target` folder in the workspace root.
   const targets = ['.', '..', '../..'].flatMap((root) => (has(folder, `${root}/Cargo.toml`) ? posix.join(root, 'target') : []));
   const outputs = targets.flatMap((target) => [`${target}/debug`, `${target}/release`]);
   const [programs = []] = outputs.map(programsIn).toSorted((a, b) => latestOf(b) - latestOf(a));

@@ -1,6 +1,6 @@
 /**
- * A service may refuse under contention with status 200, as GraphQL does.
- * Such an answer has a form, a text or a code that no serial run shows.
+ * Under contention, a service may reject a request but still return status 200, as GraphQL does.
+ * Such a response has a shape, a message or a result code that appears in no serial run.
  */
 import type { Answer } from '../../../experiments/index.ts';
 import { answerOf, type Trial } from '../../effects/effects.ts';
@@ -22,7 +22,10 @@ function onlyLacksFields(answer: Answer, success: Answer): boolean {
   return answer.status === success.status && isRepeated && 2 * own.size > usual.size;
 }
 
-/** Whether a text or a result code is the same in all serial answers, and differs in this answer. Other values with digits may be data. */
+/**
+ * Whether a field has the same value in all serial answers, but a different value in `answer`.
+ * Values with digits may be ordinary data, so they count only in fields that are named like a result code.
+ */
 function changesConstant(answer: Answer, serialAnswers: readonly Answer[]): boolean {
   const serialLeaves = serialAnswers.map(({ body }) => leavesOf(expand(body), ''));
   return [...leavesOf(expand(answer.body), '')].some(([path, texts]) => {
@@ -32,7 +35,7 @@ function changesConstant(answer: Answer, serialAnswers: readonly Answer[]): bool
   });
 }
 
-/** Returns the trial with each acknowledged call refused whose answer is unusual. Null if no answer is unusual, or if all are. */
+/** Returns a copy of the trial with unusual successful answers marked as refused. Returns null if no answer is unusual, or all are. */
 export function withUnusualAnswersRefused(trial: Trial, serialRuns: readonly Trial[]): Trial | null {
   const isUnusual = (answer: Answer): boolean => {
     const serialAnswers = serialRuns.flatMap((run) => answerOf(run, answer.id) ?? []);

@@ -50,8 +50,8 @@ class Execution {
   }
 
   /**
-   * Handles PortalSuspended. A read with a client-side limit of one row, as sqlx sends it, acts as with LIMIT 1.
-   * A larger limit is the batch size of a cursor, and a write may have changed more rows, so their counts stay unknown.
+   * Handles PortalSuspended. A read with a client-side limit of one row, which sqlx uses, is treated like LIMIT 1.
+   * The row count stays unknown for a larger limit (a cursor's batch size), and for a write, which may change more rows than it returns.
    */
   suspend(): void {
     const { exchange } = this;
