@@ -55,6 +55,7 @@ function traitsOf({ objection, damage }: Conflict, { opening, closing }: Suspect
 /** The first matching entry names the cycle, so each entry assumes that the entries above it did not match. */
 const KINDS = {
   updatesMissEachOther: ['write skew', (c) => c.missEachOther],
+  insertAfterEmptyUpdate: ['check-then-insert', (c) => c.inserts && c.read.access.action === 'update' && !c.read.access.writes],
   writesInOneStore: ['separate writes', (c) => c.beginsWithWrite && c.read.step.peer === c.write.step.peer],
   writesInTwoStores: ['writes out of order', (c) => c.beginsWithWrite],
   secondReadFails: ['check-then-act', (c) => !isWriting(c.write.access) && c.objection.kind === 'error'],

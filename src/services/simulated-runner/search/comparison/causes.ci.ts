@@ -114,6 +114,12 @@ it('two jobs that lose an update are a finding, although postponed jobs could lo
   expect((await compare(`setTimeout(() => increment('cards', 'points'), 1);`)).names).toEqual(['race:pay+pay:cards']);
 });
 
+it('an insert after an update that has matched no row is a check-then-insert', async () => {
+  const { findings } = await compare(`if ((await db.query("UPDATE votes SET site = site WHERE site = 1")).rowCount === 0)
+    await db.query('INSERT INTO votes (site) VALUES (1)');`);
+  expect(findings.map(({ name, cause }) => [name, cause?.kind])).toEqual([['race:pay+pay:votes', 'check-then-insert']]);
+});
+
 describe('a guess', () => {
   const handler = `if ((await read('cards', 'state')) !== 'open') return void (response.statusCode = 409); await write('cards', 'state', 'shut');`;
   const name = 'race:pay+pay:cards:same-end-state';
