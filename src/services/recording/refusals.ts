@@ -141,7 +141,8 @@ export function operationResultOf(response: ResponseMessage, refusal: Refusal | 
     response.body.length <= LONGEST_TEXT &&
     !/script|x-component/.test(contentTypeOf(response)) &&
     !response.body.includes('<');
+  const unread = contentTypeOf(response).includes('html') ? { page: true } : {};
   return Response.json(
-    location === undefined ? ((resultOf(response) as Json | undefined) ?? (isPlain ? response.body : {})) : { location },
+    location === undefined ? ((resultOf(response) as Json | undefined) ?? (isPlain ? response.body : unread)) : { location },
   );
 }

@@ -567,6 +567,23 @@ it.each<[Json, Json, RegExp]>([
   expect(judge(losingWith(body, success))).toEqual([expect.stringMatching(verdict)]),
 );
 
+it.each<[Json, string, RegExp]>([
+  [{ page: true }, 'count', /^unusual-answer$/],
+  [{ location: '/cart' }, 'count', /^unusual-answer$/],
+  [{ page: true }, 'id', /^wrong /],
+  [{}, 'count', /^wrong /],
+])('with the answer %j, an update that checks %s and changes no row gets the verdict %s', (body, checked, verdict) => {
+  const columnWrites = [{ column: 'count', value: '1', isRelative: false }];
+  const missed = step({
+    call: '2',
+    accesses: [{ ...wholeAccess('carts', true), writes: false, readColumns: [checked], columnWrites }],
+  });
+  const { actual, ...serial } = losingWith(body, body);
+  expect(judge({ ...serial, actual: { ...actual, effects: [...(actual.effects ?? []), missed] } })).toEqual([
+    expect.stringMatching(verdict),
+  ]);
+});
+
 it('a code that differs between serial runs is data, so a lost update stays a finding', () => {
   const { once, actual } = losingWith({ code: 7031 }, { code: 4821 });
   const twice = { effects: [update('carts', { count: 0 }, { count: 2 })], bodies: [{ code: 5512 }, { code: 9204 }] };

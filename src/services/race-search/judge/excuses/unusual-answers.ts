@@ -3,6 +3,8 @@
  * Such a response has a shape, a message or a result code that appears in no serial run.
  */
 import type { Answer } from '../../../experiments/index.ts';
+import type { ServiceStep } from '../../../steps/index.ts';
+import type { Access } from '../../../wire/index.ts';
 import { answerOf, type Trial } from '../../effects/effects.ts';
 import { expand, fieldOf, leavesOf } from '../../effects/values.ts';
 import { EXCUSES } from '../../terms/excuse-table.ts';
@@ -35,12 +37,26 @@ function changesConstant(answer: Answer, serialAnswers: readonly Answer[]): bool
   });
 }
 
+/** A recorded operation returns neither the text of a page nor the message that follows a redirect, so either may be a refusal. */
+const hidesText = (answer: Answer): boolean => /^\.(page=true|location)$/.test(fieldsOf(answer).join());
+
+/** Whether the update checks a column that it also changes. Some ORMs set the primary key to the value in their condition. */
+const isCompareAndSet = ({ readColumns, columnWrites = [], where }: Access): boolean =>
+  columnWrites.some(
+    ({ column, value, isRelative }) => !isRelative && readColumns?.includes(column) && !where[column]?.includes(String(value)),
+  );
+
+const isFailedCompareAndSet = ({ errorCode, accesses }: ServiceStep): boolean =>
+  errorCode === undefined && accesses.some((access) => !access.writes && isCompareAndSet(access));
+
 /** Returns a copy of the trial with unusual successful answers marked as refused. Returns null if no answer is unusual, or all are. */
 export function withUnusualAnswersRefused(trial: Trial, serialRuns: readonly Trial[]): Trial | null {
   const isUnusual = (answer: Answer): boolean => {
     const serialAnswers = serialRuns.flatMap((run) => answerOf(run, answer.id) ?? []);
     const hasUsualForm = serialAnswers.some((other) => formOf(other) === formOf(answer) || onlyLacksFields(answer, other));
-    return answer.ok && (!hasUsualForm || changesConstant(answer, serialAnswers));
+    const mayHideRefusal =
+      hidesText(answer) && trial.outcome.steps.some((step) => step.call === `${answer.id}` && isFailedCompareAndSet(step));
+    return answer.ok && (!hasUsualForm || changesConstant(answer, serialAnswers) || mayHideRefusal);
   };
   const { answers } = trial.outcome;
   if (!answers.some(isUnusual) || answers.every(isUnusual)) return null;
