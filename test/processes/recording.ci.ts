@@ -149,6 +149,15 @@ describe.skipIf(whyNoFence() !== null)('a recording', { timeout: 300_000 }, () =
     expect(() => recordedShop(folder, { recording: { skip: ['lent'] } })).toThrow('`recording.skip` has "lent", which is no request');
   });
 
+  it('gives UNKNOWN if a replayed request is only logged, and leaves its recorded table alone', async () => {
+    const log = "await sql('INSERT INTO attempts DEFAULT VALUES');";
+    const schema = `${STOCK} CREATE TABLE attempts (id serial PRIMARY KEY)`;
+    const folder = writeProject({ 'server.cjs': service(log + LOST_UPDATE), 'schema.sql': schema, 'program.mjs': DEFINITION });
+    await recordClient(folder, "await post('/buy');");
+    writeFileSync(join(folder, 'server.cjs'), service(log));
+    expect((await search(recordedShop(folder), { quick: true })).gaps).toEqual([expect.stringMatching(/^buy changed stock when it was/)]);
+  });
+
   it('whose login depends on the first run of `setup` ends with one failure, in `record` and in `check`', async () => {
     const handler = `const [{ pin }] = await sql('SELECT pin FROM pins');
       if (request.url === '/pin') return response.end([...pin].join(' '));

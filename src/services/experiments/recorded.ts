@@ -54,6 +54,8 @@ export interface RecordedOperation {
   readonly mustChangeData: boolean;
   /** The tables, keys and hosts that it has changed when it was recorded, apart from the `ambientEffects`. Absent: not known. */
   readonly places?: readonly string[] | undefined;
+  /** Those of `places` that are tables or collections. */
+  readonly tables?: readonly string[] | undefined;
   /** A page view, a login or the like. Its races seldom matter, so they are tried last. */
   readonly isMinor?: boolean;
   /** A first view often fills a cache, so that its survey costs restarts. It is surveyed after the other operations. */

@@ -82,7 +82,7 @@ export async function compare(
     if (beforeTrials !== undefined) return { ...beforeTrials, findings: result.findings.map(withRun), remedyExperiments };
     const { sqliteGaps } = session.fileReview;
     const seesNoData = sqliteGaps.size > 0 && program.databases.length === 0 && !deployment.sqlite.isCompared;
-    const skipping = describeMissingSkips(limits, result, options);
+    const [skipping, tables] = [describeMissingSkips(limits, result, options), limits.describeMissedTables(recorded)];
     return {
       ...result,
       notes: [
@@ -95,8 +95,8 @@ export async function compare(
       ],
       findings: result.findings.map(withRun),
       // Data that is not compared explains the other gaps.
-      gaps: [...new Set([...sqliteGaps, ...(seesNoData ? [] : result.gaps), ...limits.gaps, ...skipping.gaps])],
-      notTested: [...result.notTested, ...skipping.notTested, ...limits.notTested, ...limits.describeMissedTables(recorded)],
+      gaps: [...new Set([...sqliteGaps, ...(seesNoData ? [] : result.gaps), ...limits.gaps, ...skipping.gaps, ...tables.gaps])],
+      notTested: [...result.notTested, ...skipping.notTested, ...limits.notTested, ...tables.notTested],
       generalLimits: [...limits.general, ...(result.generalLimits ?? [])],
       servers: [...Array.from(deployment.servers.values(), ({ label }) => label), ...(deployment.sqlite.isCompared ? ['SQLite'] : [])],
     };

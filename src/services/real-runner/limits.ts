@@ -5,6 +5,7 @@ import { plural } from '../../verdicts/report/index.ts';
 import type { Experiment, Outcome, RecordedOperations, Runner } from '../experiments/index.ts';
 import { hasHeldDriver } from '../experiments/index.ts';
 import { interruptedJobOf } from '../faults/index.ts';
+import { hasEffect } from '../steps/index.ts';
 import { oneLine } from '../wire/index.ts';
 import { shownPath } from './files/change-tracker.ts';
 import { describeSerialJobs, hasOverlappingJob } from './job-overlaps.ts';
@@ -53,7 +54,9 @@ const NAME_SETS = [
   'sqliteGaps',
   'sqliteLimits',
   'reusedIds',
+  // The tables that a step has written to, and those in which existing rows have changed.
   'changedTables',
+  'updatedTables',
   'cacheFolders',
   'unreadablePeers',
   'doubtfulPolls',
@@ -111,6 +114,7 @@ export class Limits {
     movedPairs: new Set<string>(),
     separatedPairs: new Set<string>(),
     changedTables: new Set<string>(),
+    updatedTables: new Set<string>(),
     sqliteLimits: new Set<string>(),
     heldWorkers: new Set<string>(),
     overlappingWorkers: new Set<string>(),
@@ -136,10 +140,20 @@ export class Limits {
     if (error !== undefined) this.#errors.set(call.operation, explainLayerError(lines) ?? oneLine(error, LONGEST_ERROR));
   }
 
+  #observeTables({ changes, steps }: Outcome): void {
+    for (const { table, before } of changes) {
+      this.#seen.changedTables.add(table);
+      if (before !== null) this.#seen.updatedTables.add(table);
+    }
+    // A worker may have deleted the new row of a job before the changes are read.
+    for (const { name, writes } of steps.filter(hasEffect).flatMap(({ accesses }) => accesses))
+      if (writes) this.#seen.changedTables.add(name);
+  }
+
   observe(experiment: Experiment, outcome: Outcome): void {
     const [{ calls, schedule }, { hit, loginLock }] = [experiment, outcome];
     this.#observeErrors(experiment, outcome);
-    for (const { table } of outcome.changes) this.#seen.changedTables.add(table);
+    this.#observeTables(outcome);
     this.#isRateLimited ||= outcome.answers.some(({ status }) => status === 429);
     for (const { id, operation } of calls) {
       const answer = outcome.answers.find((each) => each.id === id);
@@ -220,13 +234,24 @@ export class Limits {
     ];
   }
 
-  describeMissedTables(recorded: RecordedOperations | undefined): readonly string[] {
-    const { succeeded, changedTables } = joinNames([this.ofSession, ...this.ofOtherSessions]);
-    const tables = new Set(recorded?.operations.flatMap(({ name, places = [] }) => (succeeded.has(name) ? places : [])));
-    const missed = [...tables].filter((table) => !changedTables.has(table) && this.#session.storedCode.hasTable('sqlite', table));
-    return missed.length === 0
-      ? []
-      : [`${listed(missed)}, which the recording has changed but no experiment has; the code may depend on the time, or on chance`];
+  /** Names the recorded tables that no experiment has changed. A request that only adds rows elsewhere may just be logging a refusal. */
+  describeMissedTables(recorded: RecordedOperations | undefined): { readonly gaps: string[]; readonly notTested: string[] } {
+    const { succeeded, changedTables, updatedTables } = joinNames([this.ofSession, ...this.ofOtherSessions]);
+    const [gaps, others] = [[] as string[], new Set<string>()];
+    for (const { name, tables = [], mustChangeData } of recorded?.operations ?? []) {
+      const missed = new Set(tables.filter((table) => succeeded.has(name) && !changedTables.has(table)));
+      const onlyAddsRows = tables.some((table) => changedTables.has(table)) && !tables.some((table) => updatedTables.has(table));
+      if (missed.size > 0 && mustChangeData && onlyAddsRows)
+        gaps.push(
+          `${name} changed ${listed(missed)} when it was recorded, but in no experiment, so the service may be refusing it: record again`,
+        );
+      else for (const table of missed) others.add(table);
+    }
+    const cause = 'the code may depend on the time, or on chance';
+    return {
+      gaps,
+      notTested: others.size === 0 ? [] : [`${listed(others)}, which the recording has changed but no experiment has; ${cause}`],
+    };
   }
 
   /** Says what was not tested because time could not be skipped, and why. Null if all sessions could skip time. */

@@ -10,7 +10,7 @@ import {
   type StartingState,
   stateBefore,
 } from '../experiments/index.ts';
-import { describeRequest, type Recording } from './entry.ts';
+import { describeRequest, type Effect, type Recording } from './entry.ts';
 import { selectorsOf } from './names.ts';
 import { describeHiddenValues } from './placeholders.ts';
 import { isCallback } from './provider-requests.ts';
@@ -25,6 +25,9 @@ import { Rivals } from './variations/rivals.ts';
 import { Sessions } from './variations/sessions.ts';
 import { findWebhook } from './webhooks.ts';
 import { WholeReplay } from './whole-replay.ts';
+
+/** An effect does not name its store, so Redis keys are recognized by their colons and wildcards. */
+const isOfTable = ({ kind, place }: Effect): boolean => ['insert', 'update', 'delete'].includes(kind) && !/[:*]/.test(place);
 
 const FIELD = 'lightcone.replay';
 const MOST_NAMED = 5;
@@ -103,6 +106,7 @@ export class RecordedProgram implements RecordedOperations {
         isMinor:
           views.has(name) || isLogin || isLogout || (effects?.every(isOfSessionOrCache) === true && !hasOwnEffects && winners.length === 0),
         places: effects?.flatMap(({ kind, place }) => (kind === 'cache' || ambientPlaces.includes(place) ? [] : place)),
+        tables: effects?.flatMap((effect) => (isOfTable(effect) && !ambientPlaces.includes(effect.place) ? effect.place : [])),
         isPageView: views.has(name),
         ...(isCallback(request) && { isSingleUse: true as const }),
         webhook: findWebhook(chosen[i] as PlannedRequest),
