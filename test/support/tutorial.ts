@@ -19,9 +19,10 @@ export const tutorial = readFileSync(join(root, 'docs', 'tutorial.md'), 'utf8');
 
 export const canFollowTutorial = (): boolean => hasPostgres && findBinary(django) !== null && whyNoFence() === null;
 
-/** The tutorial with the installation from a git address, which its text offers in place of two lines. */
+/** The tutorial with the installation from a git address, which the installation guide offers in place of two lines. */
 export function tutorialFromGit(): string {
-  const [, install = ''] = /`(npm install [^`]*git\+file:[^`]*)`/.exec(tutorial) ?? assert.fail('the tutorial names no git address');
+  const guide = readFileSync(join(root, 'docs', 'guides', 'installing.md'), 'utf8');
+  const [install] = /^npm install .*git\+file:.*$/m.exec(guide) ?? assert.fail('the installation guide names no git address');
   return tutorial.replace(/^cp .*\.tgz \.\nnpm install .*$/m, install);
 }
 
