@@ -11,7 +11,7 @@ function limitsAfter(kind: 'serial' | 'overlap', status: number, hit: object | n
   const limits = new Limits(new Session(PROGRAM, { isFenced: true }), { observations: { hasGotPage: false } } as ObservedRunner);
   const calls = [1, 2].map((id) => ({ id, operation: 'buy' }));
   const answers = calls.map(({ id }) => ({ id, status, ok: status < 400 }));
-  limits.observe({ calls, schedule: { kind } } as unknown as Experiment, { changes: [], answers, hit } as unknown as Outcome);
+  limits.observe({ calls, schedule: { kind } } as unknown as Experiment, { changes: [], steps: [], answers, hit } as unknown as Outcome);
   return limits;
 }
 
