@@ -32,7 +32,7 @@ function overlap(limits: Limits, label: string, loginLock?: Outcome['loginLock']
   const calls = label.split('+').map((operation, instance) => ({ id: instance + 1, operation, instance }));
   limits.observe(
     { calls, schedule: { kind: 'overlap' } } as unknown as Experiment,
-    { changes: [], answers: [], hit: { step: { signature: '' } }, loginLock } as unknown as Outcome,
+    { changes: [], steps: [], answers: [], hit: { step: { signature: '' } }, loginLock } as unknown as Outcome,
   );
 }
 
