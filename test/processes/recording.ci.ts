@@ -149,7 +149,7 @@ describe.skipIf(whyNoFence() !== null)('a recording', { timeout: 300_000 }, () =
     expect(() => recordedShop(folder, { recording: { skip: ['lent'] } })).toThrow('`recording.skip` has "lent", which is no request');
   });
 
-  it('gives UNKNOWN if a replayed request is only logged, and leaves its recorded table alone', async () => {
+  it('gives UNKNOWN if a replayed request only adds a log row and skips a table it changed when recorded', async () => {
     const log = "await sql('INSERT INTO attempts DEFAULT VALUES');";
     const schema = `${STOCK} CREATE TABLE attempts (id serial PRIMARY KEY)`;
     const folder = writeProject({ 'server.cjs': service(log + LOST_UPDATE), 'schema.sql': schema, 'program.mjs': DEFINITION });

@@ -19,7 +19,7 @@ export const tutorial = readFileSync(join(root, 'docs', 'tutorial.md'), 'utf8');
 
 export const canFollowTutorial = (): boolean => hasPostgres && findBinary(django) !== null && whyNoFence() === null;
 
-/** The tutorial with the installation from a git address, which the installation guide offers in place of two lines. */
+/** Returns the tutorial with its two tarball installation lines replaced by the installation guide's command to install from git. */
 export function tutorialFromGit(): string {
   const guide = readFileSync(join(root, 'docs', 'guides', 'installing.md'), 'utf8');
   const [install] = /^npm install .*git\+file:.*$/m.exec(guide) ?? assert.fail('the installation guide names no git address');

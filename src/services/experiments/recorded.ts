@@ -54,7 +54,7 @@ export interface RecordedOperation {
   readonly mustChangeData: boolean;
   /** The tables, keys and hosts that it has changed when it was recorded, apart from the `ambientEffects`. Absent: not known. */
   readonly places?: readonly string[] | undefined;
-  /** Those of `places` that are tables or collections. */
+  /** The entries in `places` that are database tables or collections. */
   readonly tables?: readonly string[] | undefined;
   /** A page view, a login or the like. Its races seldom matter, so they are tried last. */
   readonly isMinor?: boolean;

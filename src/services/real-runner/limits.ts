@@ -54,7 +54,7 @@ const NAME_SETS = [
   'sqliteGaps',
   'sqliteLimits',
   'reusedIds',
-  // The tables that a step has written to, and those in which existing rows have changed.
+  // `changedTables` holds tables with any write. `updatedTables` holds those in which existing rows were updated or deleted.
   'changedTables',
   'updatedTables',
   'cacheFolders',
@@ -145,7 +145,7 @@ export class Limits {
       this.#seen.changedTables.add(table);
       if (before !== null) this.#seen.updatedTables.add(table);
     }
-    // A worker may have deleted the new row of a job before the changes are read.
+    // Also count the writes of steps: `changes` misses a job row that was inserted and then deleted by a worker.
     for (const { name, writes } of steps.filter(hasEffect).flatMap(({ accesses }) => accesses))
       if (writes) this.#seen.changedTables.add(name);
   }
@@ -234,7 +234,10 @@ export class Limits {
     ];
   }
 
-  /** Names the recorded tables that no experiment has changed. A request that only adds rows elsewhere may just be logging a refusal. */
+  /**
+   * Reports tables that changed during recording but in no experiment.
+   * This is a gap if the request only inserts rows into its other tables: the service may be refusing it and logging the attempt.
+   */
   describeMissedTables(recorded: RecordedOperations | undefined): { readonly gaps: string[]; readonly notTested: string[] } {
     const { succeeded, changedTables, updatedTables } = joinNames([this.ofSession, ...this.ofOtherSessions]);
     const [gaps, others] = [[] as string[], new Set<string>()];
@@ -243,14 +246,14 @@ export class Limits {
       const onlyAddsRows = tables.some((table) => changedTables.has(table)) && !tables.some((table) => updatedTables.has(table));
       if (missed.size > 0 && mustChangeData && onlyAddsRows)
         gaps.push(
-          `${name} changed ${listed(missed)} when it was recorded, but in no experiment, so the service may be refusing it: record again`,
+          `${name} changed ${listed(missed)} when it was recorded, but not in any experiment. The service may be refusing it: record again`,
         );
       else for (const table of missed) others.add(table);
     }
     const cause = 'the code may depend on the time, or on chance';
     return {
       gaps,
-      notTested: others.size === 0 ? [] : [`${listed(others)}, which the recording has changed but no experiment has; ${cause}`],
+      notTested: others.size === 0 ? [] : [`${listed(others)}, which changed during recording but not in any experiment; ${cause}`],
     };
   }
 

@@ -26,7 +26,7 @@ import { Sessions } from './variations/sessions.ts';
 import { findWebhook } from './webhooks.ts';
 import { WholeReplay } from './whole-replay.ts';
 
-/** An effect does not name its store, so Redis keys are recognized by their colons and wildcards. */
+/** Whether the effect writes to a table. Effects do not name their store, so a place with `:` or `*` is assumed to be a Redis key. */
 const isOfTable = ({ kind, place }: Effect): boolean => ['insert', 'update', 'delete'].includes(kind) && !/[:*]/.test(place);
 
 const FIELD = 'lightcone.replay';

@@ -37,10 +37,13 @@ function changesConstant(answer: Answer, serialAnswers: readonly Answer[]): bool
   });
 }
 
-/** A recorded operation returns neither the text of a page nor the message that follows a redirect, so either may be a refusal. */
+/** Whether the answer is an HTML page or a redirect. Replay omits the text shown to the user, which may be an error message. */
 const hidesText = (answer: Answer): boolean => /^\.(page=true|location)$/.test(fieldsOf(answer).join());
 
-/** Whether the update checks a column that it also changes. Some ORMs set the primary key to the value in their condition. */
+/**
+ * Whether the update checks a column that it also changes.
+ * `SET id = 1 WHERE id = 1`, which some ORMs generate, does not count as a change.
+ */
 const isCompareAndSet = ({ readColumns, columnWrites = [], where }: Access): boolean =>
   columnWrites.some(
     ({ column, value, isRelative }) => !isRelative && readColumns?.includes(column) && !where[column]?.includes(String(value)),
