@@ -290,8 +290,15 @@ export class RealRunner implements Runner {
   }
 
   /** Returns false if the outcome may be due to a starting state that was used up. That state has then been built again. */
-  async #holdsOnStart(start: CurrentStart, experiment: Experiment, outcome: Outcome, wasRestarted: boolean): Promise<boolean> {
-    const { dateMs } = this.#session.deployment.clock;
+  async #holdsOnStart(
+    start: CurrentStart,
+    experiment: Experiment,
+    outcome: Outcome,
+    wasRestarted: boolean,
+    loginNeededUntilMs: number,
+  ): Promise<boolean> {
+    // A token may have expired in skipped time, although the date has since been set back.
+    const dateMs = Math.max(this.#session.deployment.clock.dateMs, loginNeededUntilMs);
     const hasExpired = this.#session.test.logins?.tokenEndsMs.some((ms) => ms > performance.timeOrigin && ms <= dateMs);
     const needsTokens = hasExpired && this.#repeatedWithNewTokens !== experiment && refusalsIn(experiment, outcome).length > 0;
     if (needsTokens) this.#repeatedWithNewTokens = experiment;
@@ -378,7 +385,7 @@ export class RealRunner implements Runner {
     const prepared = { texts: logins.texts, hasExpired: logins.hasExpired(loginNeededUntilMs), mayBeGone };
     if (this.#start !== null && experiment.start !== undefined) {
       const replayFailures = this.#start.failures ?? {};
-      return (await this.#holdsOnStart(this.#start, experiment, outcome, wasRestarted))
+      return (await this.#holdsOnStart(this.#start, experiment, outcome, wasRestarted, loginNeededUntilMs))
         ? { outcome: { ...outcome, prepared, replayFailures }, isFresh }
         : null;
     }
