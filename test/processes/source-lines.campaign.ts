@@ -8,6 +8,8 @@ import { LOST_UPDATE, programIn, STOCK, search, service, shop, writeProject } fr
 
 interface Project {
   readonly command: string;
+  /** The programs that the command needs besides the driver. */
+  readonly programs?: readonly string[];
   readonly files: { readonly [name: string]: string };
 }
 
@@ -27,6 +29,7 @@ run('UPDATE stock SET amount = ' . ($amount - 1));`,
 
 const ruby = (gem: string, run: string): Project => ({
   command: 'bundle exec puma -b tcp://127.0.0.1:$PORT',
+  programs: ['/usr/bin/bundle', '/usr/bin/puma'],
   files: {
     Gemfile: `gem 'puma'\ngem '${gem}'`,
     'config.ru': `require '${gem}'; require './till'
@@ -116,10 +119,13 @@ const DRIVERS = [
 ] as const;
 
 describe.skipIf(whyNoFence() !== null)('source lines (needs namespaces; PostgreSQL uses TLS)', () => {
-  for (const [file, database, driver, project] of DRIVERS)
-    it.skipIf(globSync(driver).length === 0)(`${file} has its lines on ${database} (needs ${driver})`, async () => {
+  for (const [file, database, driver, project] of DRIVERS) {
+    const needed = [driver, ...(project.programs ?? [])];
+    const isMissing = needed.some((path) => globSync(path).length === 0);
+    it.skipIf(isMissing)(`${file} has its lines on ${database} (needs ${needed.join(', ')})`, async () => {
       expect(await searchLines(project, database)).toEqual({ lines: [`${file}:2`, `${file}:3`], notes: [] });
     });
+  }
 
   it.skipIf(!existsSync('/usr/bin/php'))(
     'if the build fails, only a service in PHP loses its lines and is told why (needs PHP)',
