@@ -46,7 +46,7 @@ function createShop({ generator = 'true', build = 'true', options = '', files }:
   };
 }
 
-const itWith = ({ needs }: Shop) => it.skipIf(!existsSync(needs));
+const itWith = ({ needs }: Shop) => it.skipIf(!needs.every((path) => existsSync(path)));
 
 describe.skipIf(whyNoFence() !== null)(
   "a shop on SQLite (needs the fence and Debian's packages)",

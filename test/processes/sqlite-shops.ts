@@ -1,8 +1,8 @@
 /** A small shop on SQLite in each language. `POST /buy` loses an update, unless the shop is fixed. */
 
 export interface Shop {
-  /** A path that Debian's package installs. */
-  readonly needs: string;
+  /** Paths that Debian's packages install. */
+  readonly needs: readonly string[];
   /** Runs before the files are written. */
   readonly generator?: string;
   readonly build?: string;
@@ -18,7 +18,7 @@ const WRITE = 'UPDATE items SET stock = ? WHERE id = 1';
 const DECREMENT = 'UPDATE items SET stock = stock - 1 WHERE id = 1';
 
 export const DJANGO: Shop = {
-  needs: '/usr/bin/django-admin',
+  needs: ['/usr/bin/django-admin'],
   generator: `/usr/bin/python3 -m django startproject shop . && echo "INSTALLED_APPS += ['shop']" >> shop/settings.py`,
   files: (isFixed) => ({
     '.venv/bin/python': '#!/bin/sh\nexec /usr/bin/python3 -B "$@"\n',
@@ -46,7 +46,7 @@ urlpatterns = [path('buy', buy)]
 };
 
 export const RAILS: Shop = {
-  needs: '/usr/share/doc/ruby-sqlite3',
+  needs: ['/usr/share/doc/ruby-sqlite3', '/usr/share/doc/ruby-railties', '/usr/share/doc/ruby-activerecord'],
   files: (isFixed) => ({
     'bin/rails': "APP_PATH = File.expand_path('../config/application', __dir__)\nrequire 'rails/commands'\n",
     Rakefile: "require_relative 'config/application'\nRails.application.load_tasks\n",
@@ -82,7 +82,7 @@ end
 };
 
 export const PHP: Shop = {
-  needs: '/usr/share/doc/php-sqlite3',
+  needs: ['/usr/share/doc/php-sqlite3'],
   files: (isFixed) => ({
     'schema.sql': schema('DELETE'),
     'index.php': `<?php
@@ -98,7 +98,7 @@ ${isFixed ? "$db->exec('COMMIT');" : ''}
 
 /** Its fix holds only for one process. */
 export const NODE: Shop = {
-  needs: process.execPath,
+  needs: [process.execPath],
   files: (isFixed) => ({
     'package.json': JSON.stringify({ scripts: { start: 'node server.cjs' } }),
     'schema.sql': schema('WAL'),
@@ -115,7 +115,7 @@ require('node:http').createServer(async ({ method }, response) => {
 };
 
 export const GO: Shop = {
-  needs: '/usr/share/gocode/src/github.com/mattn/go-sqlite3',
+  needs: ['/usr/share/gocode/src/github.com/mattn/go-sqlite3'],
   options: '--command ./shop',
   build: 'GO111MODULE=off GOPATH=/usr/share/gocode go build -tags libsqlite3 -o shop',
   files: (isFixed) => ({
