@@ -19,7 +19,7 @@ beforeAll(() => {
 });
 
 it('all releases are guarded: add a new one here', () => {
-  expect(new Set(names)).toEqual(new Set(['832b9c7', 'c06e937', '0343bf1b', '034662f3', '04e750d8', '46d25837', 'b0ce01f2']));
+  expect(new Set(names)).toEqual(new Set(['832b9c7', 'c06e937', '0343bf1b', '034662f3', '04e750d8', '46d25837', 'b0ce01f2', '0.2.0']));
 });
 
 it.each(names)('programs written against %s still compile: restore what differs, or give a reason in api-guard/accepted.ts', (name) => {
