@@ -34,7 +34,8 @@ it.each([
   ['setup', "setup: [{ command: 'sleep 600' }]"],
   ['an experiment', 'timeoutMs: 60_000'],
 ])('check cuts off %s at its limit, and reports', async (_, fields) => {
-  const { code, out, err } = await runOn('/hang', fields, `${CHECK} --time 20s`);
+  // In skipped time, the hanging request would reach its own timeout first.
+  const { code, out, err } = await runOn('/hang', fields, `${CHECK} --no-skip-time --time 20s`);
   expect(err).not.toMatch(/LC_|could not be stopped/);
   expect([code, JSON.parse(out)]).toMatchObject([3, { interrupted: false, reason: expect.stringContaining('the search was stopped') }]);
 });
