@@ -122,7 +122,7 @@ describe.skipIf(whyNoFence() !== null)('source lines (needs namespaces; PostgreS
   for (const [file, database, driver, project] of DRIVERS) {
     const needed = [driver, ...(project.programs ?? [])];
     const isMissing = needed.some((path) => globSync(path).length === 0);
-    it.skipIf(isMissing)(`${file} has its lines on ${database} (needs ${needed.join(', ')})`, async () => {
+    it.skipIf(isMissing)(`reports the lines of the queries in ${file} on ${database} (needs ${needed.join(', ')})`, async () => {
       expect(await searchLines(project, database)).toEqual({ lines: [`${file}:2`, `${file}:3`], notes: [] });
     });
   }

@@ -1,7 +1,7 @@
 /** A small shop on SQLite in each language. `POST /buy` loses an update, unless the shop is fixed. */
 
 export interface Shop {
-  /** Paths that Debian's packages install. */
+  /** Paths that must exist for the shop's tests to run. Debian's packages install them. */
   readonly needs: readonly string[];
   /** Runs before the files are written. */
   readonly generator?: string;

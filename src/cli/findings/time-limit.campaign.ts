@@ -34,7 +34,7 @@ it.each([
   ['setup', "setup: [{ command: 'sleep 600' }]"],
   ['an experiment', 'timeoutMs: 60_000'],
 ])('check cuts off %s at its limit, and reports', async (_, fields) => {
-  // In skipped time, the hanging request would reach its own timeout first.
+  // Run in real time: if time is skipped, the hanging request times out before the limit of 20 s is reached.
   const { code, out, err } = await runOn('/hang', fields, `${CHECK} --no-skip-time --time 20s`);
   expect(err).not.toMatch(/LC_|could not be stopped/);
   expect([code, JSON.parse(out)]).toMatchObject([3, { interrupted: false, reason: expect.stringContaining('the search was stopped') }]);

@@ -297,7 +297,7 @@ export class RealRunner implements Runner {
     wasRestarted: boolean,
     loginNeededUntilMs: number,
   ): Promise<boolean> {
-    // A token may have expired in skipped time, although the date has since been set back.
+    // A token may have expired while time was skipped. The date is set back after the experiment, so use the later of the two dates.
     const dateMs = Math.max(this.#session.deployment.clock.dateMs, loginNeededUntilMs);
     const hasExpired = this.#session.test.logins?.tokenEndsMs.some((ms) => ms > performance.timeOrigin && ms <= dateMs);
     const needsTokens = hasExpired && this.#repeatedWithNewTokens !== experiment && refusalsIn(experiment, outcome).length > 0;
